@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -38,11 +37,6 @@ public record ClientRow(
       Comparator.<ClientRow, String>comparing(row -> row.caller.clientId())
           .thenComparing(row -> row.caller.host())
           .thenComparing(ClientRow::user);
-
-  /** A node of 0.7 reports only the last error. */
-  public ClientRow {
-    errors = Objects.requireNonNullElseGet(errors, () -> Stream.ofNullable(lastError).toList());
-  }
 
   /**
    * Selects clients.

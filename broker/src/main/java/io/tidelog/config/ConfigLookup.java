@@ -9,7 +9,6 @@ import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
 
@@ -151,12 +150,12 @@ public final class ConfigLookup {
   public void check(ConfigurationsImage image, Map<String, String> own) {
     check(altered(image), own, Map.of());
     if (isTiered(own)) {
-      checkTieringIsPossible(ClusterImage.EMPTY);
+      checkTieringIsPossible();
     }
   }
 
-  void checkTieringIsPossible(ClusterImage cluster) {
-    TierRules.requireSupport(serverSettings, cluster);
+  void checkTieringIsPossible() {
+    TierRules.requireSupport(serverSettings);
   }
 
   /**

@@ -56,7 +56,7 @@ public final class ConfigRules {
     Map<String, String> stored = image.configs().configMapForResource(topic);
     lookup.check(lookup.altered(image.configs()), wanted, stored);
     if (ConfigLookup.isTiered(wanted) && !ConfigLookup.isTiered(stored)) {
-      lookup.checkTieringIsPossible(image.cluster());
+      lookup.checkTieringIsPossible();
     }
     if (ConfigLookup.listsRemoteSegments(image, topic.name())
         && lookup.keepsAllRecords(image.configs(), stored)

@@ -263,10 +263,10 @@ public final class Diagnosis {
     }
   }
 
-  /** Then a leader of 0.6 or later accepts writes, or reports itself that it does not. */
+  /** Then Tidelog's leader accepts writes, or reports that it does not. Kafka's rejects them. */
   private boolean isOnlyCopying(Partition partition) {
     return inSync(partition).containsAll(partition.replicas())
-        && !brokers(one -> one.id() == partition.leader() && one.report().isAtLeast06()).isEmpty();
+        && !brokers(one -> one.id() == partition.leader() && one.report().isComplete()).isEmpty();
   }
 
   private void partitions(Kind kind, List<Partition> affected) {
@@ -539,7 +539,7 @@ public final class Diagnosis {
 
   private void checkFeatures() {
     for (Broker broker : facts.brokers()) {
-      // One power cut is one finding. A node of 0.4 advises a command for each partition.
+      // One power cut is one finding.
       Map<String, List<FeatureReport.Problem>> reused = new LinkedHashMap<>();
       for (FeatureReport.Problem problem : broker.report().features().problems()) {
         if (problem.kind() == Kind.OFFSETS_REUSED) {

@@ -3,7 +3,6 @@ package io.tidelog.health;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -63,20 +62,9 @@ public final class Fields {
     return Boolean.parseBoolean(text());
   }
 
-  /**
-   * An id that may be absent. 0.4 and earlier lack the field, and name the id only in a sentence.
-   *
-   * @param pattern has the id as its first group
-   */
-  OptionalInt idOrNamedIn(String sentence, String pattern) {
-    if (rest.hasNext()) {
-      return ids().stream().mapToInt(Integer::intValue).findFirst();
-    }
-    return Pattern.compile(pattern)
-        .matcher(sentence)
-        .results()
-        .mapToInt(match -> Integer.parseInt(match.group(1)))
-        .findFirst();
+  /** An id that may be absent. */
+  OptionalInt id() {
+    return ids().stream().mapToInt(Integer::intValue).findFirst();
   }
 
   /** A list that commas separate. */

@@ -127,10 +127,6 @@ public record NodeReport(
     return coverage == Coverage.COMPLETE;
   }
 
-  boolean isAtLeast06() {
-    return version != null && !version.matches("0\\.[45]\\..*");
-  }
-
   /** The reported version, or what the form of the report implies; null if it is unknown. */
   String knownVersion() {
     return switch (coverage) {

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -42,7 +41,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * </pre>
  *
  * <p>A new API key could collide with one of Kafka's, and the console's port is optional. Send a
- * new finding as a problem with its advice: release 0.3 ignores a problem that it does not know,
+ * new finding as a problem with its advice: an older node ignores a problem that it does not know,
  * but rejects a whole report with an unknown state of damage.
  */
 public final class ReportConfigs {
@@ -59,6 +58,11 @@ public final class ReportConfigs {
   public static final List<String> CALLS = List.of(REPORT, TRACKED);
 
   private ReportConfigs() {}
+
+  /** Asks a broker for its report. */
+  public static DescribeConfigsRequestData request(int broker) {
+    return request(broker, List.of(REPORT));
+  }
 
   public static DescribeConfigsRequestData request(int broker, List<String> keys) {
     return new DescribeConfigsRequestData()
@@ -149,7 +153,7 @@ public final class ReportConfigs {
    * @return empty if it has no report
    * @throws RuntimeException if it is malformed
    */
-  static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
+  public static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
     return Fields.in(configs, "node").findFirst().map(node -> report(node, configs));
   }
 
@@ -187,21 +191,11 @@ public final class ReportConfigs {
   }
 
   private static Problem problem(Finding.Kind kind, Fields f) {
-    String topic = f.text();
-    String detail = f.text();
-    String lagging =
-        "^the restore points have (?:.*? )??" + Pattern.quote(topic) + "-(\\d{1,9})[ :]";
-    return new Problem(kind, topic, detail, f.text(), f.idOrNamedIn(detail, lagging));
+    return new Problem(kind, f.text(), f.text(), f.text(), f.id());
   }
 
   private static BackupStatus backup(Fields f) {
-    int writer = f.integer();
-    long point = f.number();
-    long ageMs = f.number();
-    boolean isStale = f.flag();
-    String error = f.text();
-    return new BackupStatus(
-        writer, point, ageMs, isStale, error, f.idOrNamedIn(error, "^broker (\\d{1,9})\\D"));
+    return new BackupStatus(f.integer(), f.number(), f.number(), f.flag(), f.text(), f.id());
   }
 
   private static String id(OptionalInt id) {

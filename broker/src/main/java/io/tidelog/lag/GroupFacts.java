@@ -54,9 +54,8 @@ public record GroupFacts(
 
   public static final String ABSENT = "Dead";
 
-  /** A node of 0.7 reports no subscriptions, and one of 0.8 no assigned topics. */
+  /** A node of 0.8 reports no assigned topics. */
   public GroupFacts {
-    unowned = Objects.requireNonNullElse(unowned, List.of());
     assignedTopics = Objects.requireNonNullElse(assignedTopics, List.of());
   }
 

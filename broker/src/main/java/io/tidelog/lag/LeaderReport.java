@@ -13,13 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param logs of the wanted partitions that it leads
  * @param readers those of the inquiry's callers; without an inquiry, those that skipped offsets
- * @param seekers the clients that have looked for the inquiry's group; null from a node of 0.6
+ * @param seekers the clients that have looked for the inquiry's group
  */
 record LeaderReport(
-    List<Log> logs,
-    List<Reader> readers,
-    List<GroupFacts.Failure> errors,
-    @Nullable List<Caller> seekers) {
+    List<Log> logs, List<Reader> readers, List<GroupFacts.Failure> errors, List<Caller> seekers) {
 
   static final JsonCall<Query, LeaderReport> CALL =
       new JsonCall<>(

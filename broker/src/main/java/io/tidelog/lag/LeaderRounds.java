@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -40,7 +39,7 @@ final class LeaderRounds {
       report.logs().forEach(log -> logs.put(log.wanted(), log.facts()));
       readers.addAll(report.readers());
       errors.addAll(report.errors());
-      seekers.addAll(Objects.requireNonNullElse(report.seekers(), List.of()));
+      seekers.addAll(report.seekers());
     }
   }
 

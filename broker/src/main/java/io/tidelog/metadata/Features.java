@@ -15,8 +15,11 @@ import org.apache.kafka.server.common.MetadataVersion;
  * started or formatted keeps its levels.
  */
 public final class Features {
-  /** Brokers register it since release 0.5, which prints schemas anew. It is never finalized. */
+  /** Brokers register it, and it is never finalized. A broker of 0.8 looks for it in its peers. */
   public static final String REGISTRY = "tidelog.registry.version";
+
+  /** The level of {@link #REGISTRY} that brokers register since 0.9. Earlier ones register 1. */
+  public static final short REGISTRY_LEVEL = 2;
 
   private Features() {}
 

@@ -12,8 +12,6 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.metadata.ConfigRecord;
-import org.apache.kafka.common.metadata.RegisterBrokerRecord;
-import org.apache.kafka.common.metadata.RegisterBrokerRecord.BrokerFeature;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataDelta;
@@ -39,8 +37,8 @@ class TierRulesTest {
     return values;
   }
 
-  /** The topic t, and brokers from id 1 on with these highest levels of share.version. */
-  private static MetadataImage image(String configs, int... shareLevels) {
+  /** The topic t. */
+  private static MetadataImage image(String configs) {
     MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
     delta.replay(new TopicRecord().setName("t").setTopicId(new Uuid(1, 2)));
     map(configs)
@@ -51,18 +49,6 @@ class TierRulesTest {
                     .setResourceName("t")
                     .setName(name)
                     .setValue(value)));
-    for (int i = 0; i < shareLevels.length; i++) {
-      RegisterBrokerRecord broker = new RegisterBrokerRecord().setBrokerId(i + 1);
-      if (shareLevels[i] > 0) {
-        broker
-            .features()
-            .add(
-                new BrokerFeature()
-                    .setName("share.version")
-                    .setMaxSupportedVersion((short) shareLevels[i]));
-      }
-      delta.replay(broker);
-    }
     return delta.apply(MetadataProvenance.EMPTY);
   }
 
@@ -98,15 +84,6 @@ class TierRulesTest {
     assertThatThrownBy(() -> alter("", image(""), ON)).hasMessageContaining(TierSettings.LOCATION);
     assertThatCode(() -> alter("", image(ON), ON + "tidelog.durability=fsync"))
         .doesNotThrowAnyException();
-  }
-
-  @Test
-  void no_topic_becomes_tiered_while_a_node_of_an_earlier_version_is_registered() {
-    String cluster = STORE + "tidelog.cluster.enable=true";
-
-    assertThatThrownBy(() -> alter(cluster, image("", 2, 0, 2), ON))
-        .hasMessageContaining("the nodes [2] run a version without it");
-    assertThatCode(() -> alter(cluster, image("", 2, 2, 2), ON)).doesNotThrowAnyException();
   }
 
   @Test

@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 
 /** Broker 1 leads a partition with min.insync.replicas=2, and broker 2 is being added. */
 class CopyingReplicasTest {
-  private static List<Kind> findings(String leaderVersion) {
+  private static List<Kind> findings(NodeReport.Coverage ofLeader) {
     NodeReport report =
         new NodeReport(
-            NodeReport.Coverage.COMPLETE,
-            leaderVersion,
+            ofLeader,
+            null,
             0,
             1,
             List.of(1),
@@ -38,10 +38,9 @@ class CopyingReplicasTest {
   }
 
   @Test
-  void a_leader_before_0_6_rejects_writes_during_the_first_copy() {
-    assertThat(findings(null)).contains(Kind.UNDER_MIN_ISR);
-    assertThat(findings("0.5.0-SNAPSHOT")).contains(Kind.UNDER_MIN_ISR);
-    assertThat(findings("0.6.0")).doesNotContain(Kind.UNDER_MIN_ISR);
+  void only_a_leader_on_kafka_rejects_writes_during_the_first_copy() {
+    assertThat(findings(NodeReport.Coverage.DIRECTORIES)).contains(Kind.UNDER_MIN_ISR);
+    assertThat(findings(NodeReport.Coverage.COMPLETE)).doesNotContain(Kind.UNDER_MIN_ISR);
   }
 
   @Test

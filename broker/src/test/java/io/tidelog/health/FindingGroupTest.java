@@ -276,19 +276,7 @@ class FindingGroupTest {
   }
 
   @Test
-  void what_a_backup_waits_for_is_read_from_the_sentences_only_in_a_report_of_release_0_4() {
-    String lag = "the restore points have no complete copy of orders-12: orders-3 is slow";
-    FeatureReport old =
-        ReportConfigs.read(
-                List.of(
-                    Fields.config("node", 0, 1, 1, "0.4.0"),
-                    Fields.config("problem", "BACKUP_LAGGING", "orders", lag, "Remove the cause."),
-                    Fields.config("backup", 1, 7, 0, false, "broker 30 did not respond")))
-            .orElseThrow()
-            .features();
-    assertThat(old.problems().get(0).awaitedPartition()).hasValue(12);
-    assertThat(old.backup().awaitedBroker()).hasValue(30);
-
+  void what_a_backup_waits_for_is_read_from_its_field_and_not_from_a_sentence() {
     for (OptionalInt awaited : List.of(OptionalInt.empty(), OptionalInt.of(2))) {
       NodeReport sent = writer("broker 3: refused", awaited, 5).report();
       assertThat(

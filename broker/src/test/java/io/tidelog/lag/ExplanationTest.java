@@ -542,24 +542,6 @@ class ExplanationTest {
   }
 
   @Test
-  void the_facts_of_a_node_of_0_6_decide_less_and_nothing_wrong() {
-    part("a", 100, 5 * MINUTE, 3 * MINUTE, SILENT);
-    uncommitted(0, null, begunAt(0L));
-    visits(1, false);
-    rates(190, 0);
-    var response = GroupFacts.CALL.response(1, facts());
-    var json = response.results().get(0).configs().get(0);
-    json.setValue(
-        json.value()
-            .replaceAll(",\"(calmMs|firstOffset|uncommitted|mayHaveTimedOut)\":\\w+", "")
-            .replace(",\"unowned\":[]", ""));
-    assertThat(
-            Explanation.of(GroupFacts.CALL.result(response).orElseThrow(), Explanation.PATIENCE_MS))
-        .extracting(Cause::kind)
-        .containsExactly(Kind.UNDECIDED);
-  }
-
-  @Test
   void a_groups_name_stays_one_word_in_the_command() {
     Cause stuck = new Cause(Kind.STUCK, "", List.of(), null, new Cause.Place("t", 1, 7), true);
     assertThat(stuck.skipCommand("-a'; rm x", List.of())).endsWith("--to 8 -- '-a'\\''; rm x'");

@@ -44,6 +44,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
@@ -59,6 +61,7 @@ class KraftNode implements ClusterMember {
   private static final Logger LOG = LoggerFactory.getLogger(KraftNode.class);
   private static final long RETRY_MS = 100;
   private static final long LOGIN_MS = 2000;
+  private static final long PEER_MS = 2000;
   private static final long WARNING_INTERVAL_MS = 15_000;
 
   private final ClusterHost host;
@@ -214,9 +217,22 @@ class KraftNode implements ClusterMember {
   public MetadataImage awaitMetadata() throws IOException {
     MetadataImage image = wait.await(control.caughtUp(), quorum(), this::whyNoLeader);
     requireFit(image);
+    Optional<BrokerStartException> besideOld =
+        wait.await(new OldBrokers(this::askBroker).rejection(image, context.nodeId()));
+    if (besideOld.isPresent()) {
+      throw besideOld.get();
+    }
     directories.setAsideDuplicates(context.identity(), image);
     directories.unlockDataDirectories();
     return image;
+  }
+
+  /** The future is cancelled if the broker is silent, because startup waits for it. */
+  private CompletableFuture<AbstractResponse> askBroker(
+      int id, AbstractRequest.Builder<?> request) {
+    CompletableFuture<AbstractResponse> response = control.sendToBroker(id, request).copy();
+    context.after(PEER_MS, () -> response.cancel(false));
+    return response;
   }
 
   private String quorum() {
@@ -239,6 +255,7 @@ class KraftNode implements ClusterMember {
         context.clusterId(),
         control.brokerEpoch());
     MetadataCache cache = new MetadataCache(context.identity(), host.settings(), host.limits());
+    cache.addListener(new OldBrokers(this::askBroker));
     if (!host.cluster().isController()) {
       cache.addListener(new MetadataUse(cache, false));
     }

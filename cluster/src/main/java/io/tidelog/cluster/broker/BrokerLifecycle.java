@@ -126,7 +126,7 @@ final class BrokerLifecycle {
         .add(
             new BrokerRegistrationRequestData.Feature()
                 .setName(Features.REGISTRY)
-                .setMaxSupportedVersion((short) 1));
+                .setMaxSupportedVersion(Features.REGISTRY_LEVEL));
     return channel
         .send(new BrokerRegistrationRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs))
         .thenApply(response -> registered(((BrokerRegistrationResponse) response).data()));

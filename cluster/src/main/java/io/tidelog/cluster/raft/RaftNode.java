@@ -288,11 +288,7 @@ public final class RaftNode implements MetadataSource, Closeable {
           @Override
           public void close() {}
         };
-    opened.installPublishers(
-        List.of(
-            latest,
-            snapshots,
-            new DowngradeSnapshots(emitter, snapshotsDisabled, context.logged())));
+    opened.installPublishers(List.of(latest, snapshots));
     return opened;
   }
 

@@ -18,9 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -43,7 +41,7 @@ class MixedConsoleIT {
   private String console;
 
   @ParameterizedTest
-  @EnumSource(names = {"KAFKA", "RELEASE_0_2"})
+  @EnumSource(names = {"KAFKA", "RELEASE_0_8"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void the_console_shows_and_changes_what_another_program_has(
       Program peer, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
@@ -56,14 +54,6 @@ class MixedConsoleIT {
       settings.put("tidelog.console.writable", "true");
       cluster.launch(Program.TIDELOG, 1, settings, List.of());
       cluster.awaitReady(1);
-      if (peer == Program.RELEASE_0_2) {
-        FeatureUpdate off = new FeatureUpdate((short) 0, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
-        cluster
-            .admin()
-            .updateFeatures(Map.of("share.version", off), new UpdateFeaturesOptions())
-            .all()
-            .get();
-      }
       cluster.start(peer, PEER);
       fill(cluster);
 

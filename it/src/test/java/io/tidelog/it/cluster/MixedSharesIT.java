@@ -9,8 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.Queues;
 import io.tidelog.it.cluster.ProcessCluster.Program;
-import io.tidelog.testkit.ChildJvm;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -125,43 +123,5 @@ class MixedSharesIT {
               assertThat(Queues.offsets(cluster.admin(), "workers").get(jobs.id()).lag())
                   .contains(0L));
     }
-  }
-
-  @Test
-  void share_groups_can_be_turned_on_only_when_the_last_released_node_is_upgraded()
-      throws Exception {
-    try (ProcessCluster cluster = cluster()) {
-      cluster.start(Program.RELEASE_0_2, 1, 2);
-      assertThat(enable(cluster)).contains("Upgrade every node");
-      cluster.stop(1);
-      cluster.start(Program.TIDELOG, 1);
-      assertThat(enable(cluster)).contains("Broker 2", "Upgrade every node");
-      cluster.stop(2);
-      assertThat(enable(cluster)).as("while it is down").contains("Broker 2");
-
-      cluster.start(Program.TIDELOG, 2);
-      assertThat(enable(cluster)).contains("Share groups are on");
-
-      ClusterPartition.create(cluster, "jobs", Map.of(), 2);
-      Queues.configure(cluster.admin(), "workers");
-      Queues.produce(cluster.bootstrap(), "jobs", 1);
-      try (var member = Queues.member(cluster.bootstrap(), "workers", "jobs", Map.of())) {
-        assertThat(Queues.take(member, 1, offset -> ACCEPT)).containsExactly("0#1");
-      }
-    }
-  }
-
-  private static String enable(ProcessCluster cluster) throws Exception {
-    List<String> command =
-        ChildJvm.command(
-            "io.tidelog.cli.Tidelog",
-            "cluster",
-            "features",
-            "--enable",
-            "share-groups",
-            "-b",
-            cluster.address(1));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 }

@@ -1,7 +1,6 @@
 package io.tidelog.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.it.TieredTopic;
@@ -10,10 +9,7 @@ import io.tidelog.testkit.S3Server;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,26 +77,6 @@ class MixedTieredIT {
 
       partition.moveTo(move[1]);
       topic.assertServed(cluster.bootstrap());
-    }
-  }
-
-  @Test
-  void no_topic_is_tiered_until_the_last_released_node_is_upgraded() throws Exception {
-    Map<String, String> settings =
-        Map.of("tidelog.remote.location", root.resolve("store").toUri().toString());
-    List<NewTopic> tiered = List.of(new NewTopic("t", 1, (short) 1).configs(TieredTopic.CONFIGS));
-    try (ProcessCluster cluster = new ProcessCluster(root, 1, settings)) {
-      cluster.start(Program.RELEASE_0_2, 1, 2);
-      cluster.stop(1);
-      cluster.start(Program.TIDELOG, 1);
-
-      assertThatThrownBy(() -> cluster.admin().createTopics(tiered).all().get())
-          .hasCauseInstanceOf(InvalidConfigurationException.class)
-          .hasMessageContaining("the nodes [2] run a version without it");
-
-      cluster.stop(2);
-      cluster.start(Program.TIDELOG, 2);
-      cluster.admin().createTopics(tiered).all().get();
     }
   }
 }

@@ -282,8 +282,8 @@ class RegistryClusterIT {
         "REGISTRY " + idsOfVersions.size() + " versions of " + numbers + " attempts");
   }
 
-  /** Schemas that release 0.4 prints, compares or fingerprints in another way. */
-  private static JsonNode changedSince04(int number) {
+  /** Schemas whose text or GUID depends on how a node prints and compares them. */
+  private static JsonNode unusual(int number) {
     String oneof = "oneof how { string card = 2; }";
     String field = "int64 total" + number / 4 + " = 1;";
     String message = "syntax = \"proto3\"; message M { %s map<string, N> tags = 3; message N {} }";
@@ -304,10 +304,9 @@ class RegistryClusterIT {
     String path =
         "/subjects/u%d-%d/versions?normalize=%b"
             .formatted(number / 4, Math.max(1, number % 4), number / 4 % 2 == 1);
-    JsonNode added = ok(url, "POST", path, changedSince04(number));
+    JsonNode added = ok(url, "POST", path, unusual(number));
     assertThat(added).as(path).isEqualTo(firstResponses.computeIfAbsent(number, first -> added));
-    assertThat(ok(url, "POST", path.replace("/versions", ""), changedSince04(number)))
-        .isEqualTo(added);
+    assertThat(ok(url, "POST", path.replace("/versions", ""), unusual(number))).isEqualTo(added);
     String text = added.get("schema").asText();
     assertThat(schemasOfIds.computeIfAbsent(added.get("id").asInt(), id -> text)).isEqualTo(text);
   }
@@ -330,14 +329,14 @@ class RegistryClusterIT {
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @Tag("long")
-  void no_id_changes_or_is_given_twice_while_a_cluster_of_release_04_is_upgraded()
+  void no_id_changes_or_is_given_twice_while_a_cluster_of_release_08_is_upgraded()
       throws Exception {
     for (int id = 1; id <= 3; id++) {
       urls.put(id, "127.0.0.1:" + Ports.free());
     }
     try (ProcessCluster cluster =
         new ProcessCluster(root, 3, Map.of("auto.leader.rebalance.enable", "false"))) {
-      start(Program.RELEASE_0_4, cluster, 1, 2, 3);
+      start(Program.RELEASE_0_8, cluster, 1, 2, 3);
       soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
       List<Integer> replicas = partition(cluster).replicas().stream().map(Node::id).toList();
       ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
@@ -350,13 +349,13 @@ class RegistryClusterIT {
         restart(Program.TIDELOG, cluster, replicas.get(1));
         awaitRegistrations(clients);
         // The upgraded node leads, also while the last old node is down.
-        restart(Program.RELEASE_0_4, cluster, replicas.get(0));
+        restart(Program.RELEASE_0_8, cluster, replicas.get(0));
         assertThat(partition(cluster).leader().id()).isEqualTo(replicas.get(1));
         awaitRegistrations(clients);
         restart(Program.TIDELOG, cluster, replicas.get(2));
         assertThat(cluster.stop(replicas.get(0))).isZero();
         awaitRegistrations(clients);
-        start(Program.RELEASE_0_4, cluster, replicas.get(0));
+        start(Program.RELEASE_0_8, cluster, replicas.get(0));
         soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
         // The old node leads again.
         restart(Program.TIDELOG, cluster, replicas.get(1));
@@ -376,11 +375,6 @@ class RegistryClusterIT {
       for (int number : firstResponses.keySet()) {
         registerAsBefore(urls.get(1 + number % 3), number);
       }
-      assertThat(cluster.stop(3)).isZero();
-      JsonNode unseen = changedSince04(4 * numbers.incrementAndGet());
-      assertThat(ok(urls.get(1), "POST", "/subjects/last/versions", unseen).get("schema").asText())
-          .as("the new form, although an upgraded node is down")
-          .containsSubsequence("total", "oneof");
     }
     System.out.println("REGISTRY " + firstResponses.size() + " requests kept their responses");
   }

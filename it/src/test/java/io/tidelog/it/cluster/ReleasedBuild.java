@@ -21,11 +21,6 @@ public final class ReleasedBuild {
 
   private ReleasedBuild() {}
 
-  /** The jar of the first release that had clusters. */
-  public static Path jar() throws IOException {
-    return jar("e6884c6c");
-  }
-
   /** The jar of a released commit, whose manifest names its libraries. */
   public static Path jar(String commit) throws IOException {
     Path checkout = given(commit).orElse(null);

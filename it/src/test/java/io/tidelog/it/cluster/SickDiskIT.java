@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -163,48 +162,6 @@ class SickDiskIT {
       // A request that was sent during the hang may still change an ISR.
       within(120).during(Duration.ofSeconds(15)).until(view::isInSync);
       assertAllStored(producers);
-    }
-  }
-
-  /** Node 1 is the only controller, node 2 runs this build, and node 3 runs 0.6. */
-  @ParameterizedTest
-  @EnumSource(names = {"TIDELOG", "RELEASE_0_6"})
-  void a_cluster_with_nodes_of_0_6_loses_nothing_in_a_hand_over(Program controller)
-      throws Exception {
-    cluster = new ProcessCluster(root, 1, SETTINGS);
-    mount(Speed.CLOUD);
-    cluster.start(controller, 1);
-    cluster.start(Program.TIDELOG, 2);
-    cluster.start(Program.RELEASE_0_6, 3);
-    TopicView view = create(HungRole.LEADER, 3);
-    try (TimedProducers producers = new TimedProducers(cluster.bootstrap(), view.topic())) {
-      producers.start();
-
-      Set<Integer> fenced = new HashSet<>();
-      for (int node : List.of(3, 2)) {
-        devices.get(node - 1).hang();
-        if (node == 2 && controller == Program.TIDELOG) {
-          within(60).until(() -> view.isServedWithout(node));
-          producers.awaitResponses();
-        } else {
-          // Nothing is handed over. But 0.6 can miss its heartbeats, and then leaders change.
-          throughout(
-              20,
-              () -> {
-                boolean hasFirstLeaders = view.hasItsFirstLeaders();
-                if (node == 3 && view.isFenced(node)) {
-                  fenced.add(node);
-                }
-                return hasFirstLeaders || !fenced.isEmpty();
-              });
-        }
-        devices.get(node - 1).resume();
-        producers.awaitResponses();
-        within(120).until(view::isInSync);
-      }
-
-      // As after any failover, a fenced leader's last records with acks=1 may be gone.
-      assertAllStored(producers, key -> fenced.contains(TimedProducers.partitionOf(key) + 1));
     }
   }
 

@@ -3,11 +3,13 @@ package io.tidelog.it.cluster;
 import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.security.certificate.CertifiedKey;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.TestDurability;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,29 +17,51 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Three nodes of a release are replaced by this build, one at a time and under load. */
+/** Three nodes of a release are replaced by this build: those of 0.8 one at a time, under load. */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("cluster")
 class UpgradeIT {
-  /** The crash at the end makes this build recover from files that the release wrote. */
+  /** The rejected node returns with its release, so it has kept what that release needs. */
   @ParameterizedTest
-  @EnumSource(names = {"RELEASE_0_3", "RELEASE_0_4", "RELEASE_0_5", "RELEASE_0_6", "RELEASE_0_7"})
-  void a_release_is_upgraded_under_all_exactly_once_clients_and_then_survives_a_crash(
+  @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "RELEASE_0_[2-7]")
+  void a_cluster_before_0_8_rejects_this_build_until_it_is_stopped_and_loses_nothing(
       Program release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
-    try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
-      upgrade(nodes, release);
-      nodes.crash(Program.TIDELOG);
-      nodes.finish();
+    try (ProcessCluster cluster = new ProcessCluster(root, 3, ProcessCluster.replicatedOn(3))) {
+      cluster.start(release, 1, 2, 3);
+      ClusterPartition partition = ClusterPartition.create(cluster, "t", Map.of(), 1, 2, 3);
+      write(cluster, "before");
+      assertThat(cluster.stop(1)).isZero();
+      byte[] stored = partition.bytesOn(1);
+
+      assertThatThrownBy(() -> cluster.start(Program.TIDELOG, 1))
+          .hasMessageContaining("a release before 0.8, on the brokers [2, 3]");
+      assertThat(cluster.stop(1)).isEqualTo(3);
+      assertThat(partition.bytesOn(1)).isEqualTo(stored);
+      cluster.start(release, 1);
+      partition.awaitIsr(1, 2, 3);
+      write(cluster, "between");
+
+      cluster.killAll(); // So all registrations are still unfenced.
+      cluster.start(Program.TIDELOG, 1, 2, 3);
+      partition.awaitIsr(1, 2, 3);
+      write(cluster, "after");
+      assertThat(partition.values()).containsExactly("before", "between", "after");
+    }
+  }
+
+  private static void write(ProcessCluster cluster, String value) throws Exception {
+    try (var producer = TestClients.producer(cluster.bootstrap())) {
+      producer.send(new ProducerRecord<>("t", value)).get();
     }
   }
 
@@ -77,28 +101,19 @@ class UpgradeIT {
         });
   }
 
-  /** The nodes are configured by IP address. Only 0.4 needs the reverse name in the certificate. */
-  @ParameterizedTest
-  @CsvSource({
-    "RELEASE_0_3, 127.0.0.1",
-    "RELEASE_0_4, 127.0.0.1 localhost",
-    "RELEASE_0_5, 127.0.0.1",
-    "RELEASE_0_6, 127.0.0.1",
-    "RELEASE_0_7, 127.0.0.1",
-    "RELEASE_0_8, 127.0.0.1"
-  })
-  void a_release_is_upgraded_with_sasl_ssl_between_the_nodes(
-      Program release, String hosts, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root)
-      throws Exception {
+  /** The nodes are configured by IP address, and the certificate has no reverse name. */
+  @Test
+  void the_last_release_is_upgraded_with_sasl_ssl_between_the_nodes(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     CertifiedKey key =
         CertifiedKey.selfSigned(
-            "CN=node", List.of(hosts.split(" ", -1)), Instant.now(), Duration.ofDays(365));
+            "CN=node", List.of("127.0.0.1"), Instant.now(), Duration.ofDays(365));
     Path keys = Files.writeString(root.resolve("node.pem"), key.pem());
     Path trusted = Files.writeString(root.resolve("trusted.pem"), key.certificatePem());
     int firstPort = Ports.firstOfFree(3);
     try (CrashLoop nodes =
         new CrashLoop(root, 3, 1, settings -> secure(settings, keys, trusted, firstPort))) {
-      upgrade(nodes, release);
+      upgrade(nodes);
       nodes.finish();
     }
     for (int id = 1; id <= 3; id++) {
@@ -106,8 +121,8 @@ class UpgradeIT {
     }
   }
 
-  private static void upgrade(CrashLoop nodes, Program release) throws Exception {
-    nodes.start(release);
+  private static void upgrade(CrashLoop nodes) throws Exception {
+    nodes.start(Program.RELEASE_0_8);
     for (int id = 1; id <= 3; id++) {
       nodes.replace(id, Program.TIDELOG);
     }
@@ -139,10 +154,10 @@ class UpgradeIT {
    * node also lacks a segment, which only nodes of the release can supply.
    */
   @Test
-  void e6884c6c_is_upgraded_under_load_and_supplies_a_lost_segment(
+  void the_last_release_is_upgraded_under_load_and_supplies_a_lost_segment(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (ClusterUnderLoad nodes = new ClusterUnderLoad(root, Map.of())) {
-      nodes.start(Program.RELEASE_0_2);
+      nodes.start(Program.RELEASE_0_8);
       eventually().until(() -> nodes.input(0).segmentsOn(1).size() > 3);
       for (int id = 1; id <= 3; id++) {
         assertThat(nodes.cluster().stop(id)).as("the exit code of node %d", id).isZero();

@@ -27,7 +27,7 @@ class UpgradeGuideIT {
   void a_released_cluster_is_upgraded_and_goes_back_with_all_that_each_version_stored(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (Guide guide = new Guide(root)) {
-      guide.install("old/bin/tidelog", ReleasedBuild.jar().toString());
+      guide.install("old/bin/tidelog", ReleasedBuild.jar("d64b2070").toString());
       guide.install("new/bin/tidelog", System.getProperty("java.class.path"));
       guide.run("tidelog init --secure --nodes node1,node2,node3 cluster");
       leaveShareGroupsOff(root);
@@ -69,7 +69,7 @@ class UpgradeGuideIT {
     }
   }
 
-  /** The release has no {@code init}, and would not have turned them on. */
+  /** As in a cluster that was created without them. */
   private static void leaveShareGroupsOff(Path root) throws IOException {
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(each -> each.endsWith("bootstrap.checkpoint")).toList()) {

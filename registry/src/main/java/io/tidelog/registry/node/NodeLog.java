@@ -7,7 +7,6 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.feature.LineCall;
 import io.tidelog.feature.RegistrySpec;
-import io.tidelog.metadata.Features;
 import io.tidelog.registry.store.Change;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.registry.store.RegistryException;
@@ -178,13 +177,6 @@ final class NodeLog implements SchemaLog {
   @Override
   public void skippedIdsOfOriginal() {
     copy.markAsOriginal();
-  }
-
-  @Override
-  public boolean hasOldBroker() {
-    return node.cluster().isPresent()
-        && node.cache().image().cluster().brokers().values().stream()
-            .anyMatch(broker -> !broker.supportedFeatures().containsKey(Features.REGISTRY));
   }
 
   private List<Integer> otherBrokers() {

@@ -53,7 +53,6 @@ public final class Candidate {
   private final Optional<Content> latest;
   private final Content given;
   private final VersionSearch search;
-  private final boolean hasOldBroker;
 
   /** In the request's order, which release 0.4 compares. May be null. */
   private final JsonNode sentMetadata;
@@ -62,10 +61,6 @@ public final class Candidate {
   private final JsonNode metadata;
 
   public Candidate(View view, String subject, JsonNode request, boolean normalizes) {
-    this(view, subject, request, normalizes, false);
-  }
-
-  Candidate(View view, String subject, JsonNode request, boolean normalizes, boolean hasOldBroker) {
     view.requireNoAlias(subject);
     for (String name : List.of("schemaTagsToAdd", "schemaTagsToRemove")) {
       if (Nodes.isSet(request.path(name))) {
@@ -73,7 +68,6 @@ public final class Candidate {
       }
     }
     this.view = view;
-    this.hasOldBroker = hasOldBroker;
     this.subject = subject;
     this.request = request;
     this.config = view.config(subject, true);
@@ -198,15 +192,7 @@ public final class Candidate {
             isWanted.and(version ->
                 !version.isDeleted()
                     && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED)));
-    if (!hasOldBroker) {
-      return search.sameAmong(versions);
-    }
-    // An old leader would give a second id to a text that only the new rules find.
-    List<Version> others = versions.stream().filter(version -> !version.isFromRelease04()).toList();
-    return search
-        .byRulesOfRelease04(versions.stream().filter(Version::isFromRelease04).toList())
-        .or(() -> search.sameAmong(others))
-        .or(() -> search.byRulesOfRelease04(others));
+    return search.sameAmong(versions);
   }
 
   /** Returns the version, and reports it if the client's records may name another message in it. */
@@ -258,14 +244,6 @@ public final class Candidate {
   /** The next version, with the id of an equal schema if there is one. */
   Version next(int number, IntSupplier newId) {
     requireKeptRules();
-    Optional<Content> old = contentForOldBrokers(metadata);
-    if (old.isPresent()) {
-      return view.all()
-          .withContent(old.get())
-          .findFirst()
-          .map(twin -> twin.copyAs(subject, number))
-          .orElseGet(() -> Version.ofRelease04(subject, number, newId.getAsInt(), old.get()));
-    }
     boolean isNumbered =
         request.path("version").asInt() != 0
             || (Metadata.hasVersion(metadata) && !Metadata.hasVersion(given.metadata()));
@@ -335,23 +313,7 @@ public final class Candidate {
     String guid = request.path("guid").asText();
     return !guid.isEmpty() && Content.of(request).guids().contains(guid)
         ? new Version(subject, number, id, guid, storable(given))
-        : contentForOldBrokers(given.metadata())
-            .map(old -> Version.ofRelease04(subject, number, id, old))
-            .orElseGet(() -> new Version(subject, number, id, printed.guid(), printed));
-  }
-
-  /** What release 0.4 would store, as long as one of its brokers has to find it. */
-  private Optional<Content> contentForOldBrokers(JsonNode merged) {
-    if (!hasOldBroker) {
-      return Optional.empty();
-    }
-    JsonNode kept = Metadata.agree(sentMetadata, merged) ? sentMetadata : merged;
-    Optional<Content> old =
-        search
-            .contentOfRelease04()
-            .map(content -> storable(content.with(kept == null || kept.isEmpty() ? null : kept)));
-    old.ifPresent(content -> parse(view.all(), content, work)); // Clients will get this text.
-    return old;
+        : new Version(subject, number, id, printed.guid(), printed);
   }
 
   private Content storable(Content content) {

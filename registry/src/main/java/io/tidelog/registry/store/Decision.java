@@ -33,7 +33,7 @@ final class Decision {
   /**
    * @throws RegistryException if the change is rejected
    */
-  Decision(View view, Change change, long lastId, SchemaHeap heap, boolean hasOldBroker) {
+  Decision(View view, Change change, long lastId, SchemaHeap heap) {
     this.heap = heap;
     this.view = view;
     this.change = change;
@@ -41,7 +41,7 @@ final class Decision {
     this.lastId = lastId;
     this.response =
         switch (change.kind()) {
-          case REGISTER -> register(hasOldBroker);
+          case REGISTER -> register();
           case DELETE -> change.version() == 0 ? deleteSubject() : deleteVersion();
           case CONFIG -> change.body() == null ? reset(Key.CONFIG) : setConfig();
           case MODE -> change.body() == null ? reset(Key.MODE) : setMode();
@@ -73,8 +73,8 @@ final class Decision {
     }
   }
 
-  private JsonNode register(boolean hasOldBroker) {
-    Candidate candidate = new Candidate(view, subject, change.body(), change.flag(), hasOldBroker);
+  private JsonNode register() {
+    Candidate candidate = new Candidate(view, subject, change.body(), change.flag());
     int id = change.body().path("id").asInt();
     int number = change.body().path("version").asInt();
     Optional<Version> same =

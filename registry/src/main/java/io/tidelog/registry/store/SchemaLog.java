@@ -25,11 +25,6 @@ public interface SchemaLog {
 
   String clusterId() throws IOException;
 
-  /** Whether a registered broker, running or not, may use the topic by the rules of release 0.4. */
-  default boolean hasOldBroker() {
-    return false;
-  }
-
   /**
    * Present if the log's files are a copy, whose original may have given more ids. The value is in
    * seconds, and is larger each time that the same copy is restored.

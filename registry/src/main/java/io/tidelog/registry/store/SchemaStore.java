@@ -199,9 +199,7 @@ public final class SchemaStore {
       try {
         // Most requests name a schema that exists, or are invalid. They need not wait for the
         // leader.
-        Decision trial =
-            new Decision(
-                new View(catchUp(), defaultLevel, mayRead), change, 0, heap, log.hasOldBroker());
+        Decision trial = new Decision(new View(catchUp(), defaultLevel, mayRead), change, 0, heap);
         if (trial.records.isEmpty()) {
           return trial.response;
         }
@@ -246,8 +244,7 @@ public final class SchemaStore {
               new View(now.subjects, defaultLevel, subject -> true),
               change,
               Math.max(lastIdOf(now), change.takesOver() ? change.version() : 0),
-              heap,
-              log.hasOldBroker());
+              heap);
       if (!decision.records.isEmpty()) {
         append(now, decision.records, decision.lastId, appender);
         LOG.info(

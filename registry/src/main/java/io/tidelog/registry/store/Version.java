@@ -41,10 +41,6 @@ public record Version(
     this(subject, number, id, guid, content, false, false, null);
   }
 
-  static Version ofRelease04(String subject, int number, int id, Content content) {
-    return new Version(subject, number, id, content.guidOfRelease04(), content, false, true, null);
-  }
-
   static JsonNode othersIn(JsonNode value) {
     ObjectNode others = Nodes.object();
     value

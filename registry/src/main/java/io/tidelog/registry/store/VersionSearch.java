@@ -92,7 +92,7 @@ final class VersionSearch {
         : Optional.empty();
   }
 
-  Optional<Content> contentOfRelease04() {
+  private Optional<Content> contentOfRelease04() {
     return keyOf(sent(), isNormalized ? Schema.Key.NORMALIZED_0_4 : Schema.Key.PRINTED_0_4)
         .map(text -> given.with(text, ordered(given, Reference::name)));
   }
@@ -155,7 +155,7 @@ final class VersionSearch {
   }
 
   /** The version that release 0.4 would find. */
-  Optional<Version> byRulesOfRelease04(List<Version> candidates) {
+  private Optional<Version> byRulesOfRelease04(List<Version> candidates) {
     List<Version> versions = ofType(candidates);
     if (versions.isEmpty()) {
       return Optional.empty();

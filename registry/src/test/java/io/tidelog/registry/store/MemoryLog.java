@@ -20,12 +20,6 @@ final class MemoryLog implements SchemaLog {
   IntSupplier faults = () -> 0;
   long end;
   int epoch;
-  volatile boolean hasOldBroker;
-
-  @Override
-  public boolean hasOldBroker() {
-    return hasOldBroker;
-  }
 
   void add(String key, String value, String writer) {
     records.put(

@@ -225,16 +225,10 @@ class StoredSchemasTest {
     ObjectNode entry =
         schema("PROTOBUF", AFTER_MAP.replace(" message Credit {} message Debit {}", ""));
     assertThat(post("new/versions", entry)).isEqualTo(1);
-    assertThat(post("mixed/versions", entry)).isEqualTo(1);
     storeAsRelease04(2, map);
 
     assertThat(post("new/versions", map)).isEqualTo(2);
     assertFinds("new", entry, 1);
-
-    registry.log.hasOldBroker = true;
-    post("mixed/versions", map);
-    assertFinds("mixed", entry, 1);
-    assertThat(get("/subjects/mixed/versions")).hasSize(1);
   }
 
   @Test
@@ -275,22 +269,6 @@ class StoredSchemasTest {
           .containsOnlyOnce("M.Credit of subject new,")
           .doesNotContain("of subject plain");
     }
-  }
-
-  @Test
-  void beside_an_old_broker_a_schema_is_stored_and_matched_as_in_release_04() throws IOException {
-    ObjectNode first = schema("PROTOBUF", MESSAGE.formatted(ONEOF + FIELD));
-    first.set("metadata", json("{'sensitive':['z','a']}"));
-    ObjectNode second = schema("PROTOBUF", MESSAGE.formatted(FIELD + ONEOF));
-    registry.log.hasOldBroker = true;
-
-    assertThat(post("s/versions", first)).isEqualTo(1);
-    assertThat(post("s/versions", second)).isEqualTo(2);
-    assertThat(get("/schemas/ids/1"))
-        .isEqualTo(first.deepCopy().put("id", 1).put("guid", Guids.ofRelease04(first)));
-    registry.log.hasOldBroker = false;
-    assertFinds("s", first, 1);
-    assertFinds("s", second, 2);
   }
 
   @Test
