@@ -23,9 +23,15 @@
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><scope>provided</scope></dependency>
-    <!-- The embedded broker tiers only to a directory. -->
+    <!-- The embedded broker tiers and backs up only to a directory. -->
     <dependency>
       <groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><scope>provided</scope>
+      <exclusions>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.tidelog</groupId><artifactId>tidelog-backup</artifactId><scope>provided</scope>
       <exclusions>
         <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>

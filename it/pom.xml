@@ -25,6 +25,7 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-backup</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId><scope>test</scope></dependency>

@@ -23,10 +23,9 @@
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage-api</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-objectstore</artifactId></dependency>
-    <!-- For poms that were written when this artifact held the backup. -->
-    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-backup</artifactId></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-backup</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>

@@ -146,7 +146,7 @@ final class ScriptedCluster implements AutoCloseable {
     parts = new Parts();
     Surroundings around = guard.watch(SimBroker.around(brokersDisk, clock, schedulers.get()));
     StoreSettings oneThread =
-        new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1);
+        StoreSettings.of(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1);
     LogStore store = parts.add(LogStore.open(List.of(DATA), oneThread.inCluster(), around));
     periodic.clear(); // The store's own tasks never run.
     ServerSettings values = new ServerSettings(TestDurability.applyTo(settings));

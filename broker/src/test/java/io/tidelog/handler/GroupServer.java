@@ -70,7 +70,7 @@ final class GroupServer implements AutoCloseable {
 
   /** Without upkeep of the logs, so that hours of a test's clock cost no disk writes. */
   private static final StoreSettings IDLE_STORE =
-      new StoreSettings(StoreSettings.DEFAULTS.logSettings(), DAY_MS, DAY_MS, DAY_MS, 1);
+      StoreSettings.of(StoreSettings.DEFAULTS.logSettings(), DAY_MS, DAY_MS, DAY_MS, 1);
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
   private static final long POLL_MS = 2;

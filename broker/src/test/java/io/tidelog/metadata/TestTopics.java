@@ -34,7 +34,7 @@ public final class TestTopics implements AutoCloseable {
   public static final Path DATA = Path.of("/data");
   private static final long PATIENCE_S = 30;
   private static final StoreSettings ONE_THREAD =
-      new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1);
+      StoreSettings.of(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1);
   private static final AtomicLong STARTS = new AtomicLong();
 
   private final LogStore store;

@@ -108,13 +108,6 @@ class ExamplesIT {
     assertMavenPasses(work, tests);
   }
 
-  @Test
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void a_pom_for_release_0_4_still_gets_the_backup_and_the_registry(@TempDir Path work)
-      throws Exception {
-    assertPasses(Path.of("src/test/project-for-0.4"), 2, work);
-  }
-
   @ParameterizedTest
   @CsvSource({"spring-kafka-3, 12", "spring-kafka-4, 10"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)

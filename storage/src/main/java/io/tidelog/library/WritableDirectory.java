@@ -147,7 +147,7 @@ final class WritableDirectory implements Directory {
       Map<TopicPartition, TopicId> listed, Function<TopicPartition, LogSettings> logSettings) {
     StoreSettings defaults = StoreSettings.DEFAULTS;
     CleanerSettings cleaner = defaults.cleaner();
-    return new StoreSettings(
+    return StoreSettings.of(
             logSettings,
             defaults.flushCheckIntervalMs(),
             RETENTION_INTERVAL_MS,

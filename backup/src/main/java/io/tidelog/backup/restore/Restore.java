@@ -149,7 +149,7 @@ public final class Restore {
       Map<TopicPartition, TopicId> ids = new HashMap<>();
       point.logs().forEach(log -> ids.put(log.id().partition(), Ids.topicId(log.id().topicId())));
       StoreSettings settings =
-          new StoreSettings(
+          StoreSettings.of(
                   partition -> metadata.settingsWhileRestoring(partition.topic()),
                   60_000,
                   60_000,

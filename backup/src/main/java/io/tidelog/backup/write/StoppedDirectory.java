@@ -114,7 +114,7 @@ public final class StoppedDirectory implements Source {
       throws IOException {
     StartupValidator validator = new StartupValidator(disk, directories, settings);
     StoreSettings logs =
-        new StoreSettings(validator.admit(OptionalInt.empty()), 1, 1, 1, 2)
+        StoreSettings.of(validator.admit(OptionalInt.empty()), 1, 1, 1, 2)
             .withTopicIds(validator.topicIds())
             .withCopies((name, log) -> heals && BackupAgent.copies(name.topic()));
     return LogStore.open(

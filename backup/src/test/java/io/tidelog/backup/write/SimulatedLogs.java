@@ -125,7 +125,7 @@ final class SimulatedLogs implements AutoCloseable {
   }
 
   static StoreSettings settings() {
-    return new StoreSettings(partition -> LogSettings.of(configsOf(partition.topic())), 1, 1, 1, 1)
+    return StoreSettings.of(partition -> LogSettings.of(configsOf(partition.topic())), 1, 1, 1, 1)
         .withCleaner(
             new CleanerSettings(
                 CleanerSettings.Schedule.ON_REQUEST, 1, 1 << 16, 0.9, 8192, Double.MAX_VALUE, 1));

@@ -355,7 +355,7 @@ public final class NodeSettings {
    * @param current these settings with the stored dynamic configs
    */
   StoreSettings store(Function<TopicPartition, LogSettings> logSettings, ServerSettings current) {
-    return new StoreSettings(
+    return StoreSettings.of(
             logSettings,
             server.number("log.flush.scheduler.interval.ms"),
             server.number("log.retention.check.interval.ms"),

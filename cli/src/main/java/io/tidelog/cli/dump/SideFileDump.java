@@ -6,7 +6,6 @@ import io.tidelog.disk.Disk;
 import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.checkpoint.EpochEntry;
 import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
@@ -82,7 +81,7 @@ final class SideFileDump {
 
   private static void ranges(SideFile file, Disk disk, Path directory, Rows rows)
       throws IOException {
-    for (LostRange stored : file.in(disk, directory).read()) {
+    for (OffsetRange stored : file.in(disk, directory).read()) {
       Row row = Row.of(file.name().toLowerCase(Locale.ROOT)).with("firstOffset", stored.start());
       boolean isOpen = new OffsetRange(stored.start(), stored.end()).isOpen();
       rows.row(isOpen ? row.with("endUnknown", true) : row.with("lastOffset", stored.end() - 1));

@@ -60,7 +60,7 @@ class ExplainDirectoryTest {
     TopicPartition orders = new TopicPartition("orders", 0);
     log = data.resolve("orders-0/00000000000000000000.log");
     try (LogStore store =
-        LogStore.open(data, new StoreSettings(t -> settings, 300_000, 300_000, 60_000, 1))) {
+        LogStore.open(data, StoreSettings.of(t -> settings, 300_000, 300_000, 60_000, 1))) {
       PartitionLog opened = store.create(orders, new TopicId(1, 2), settings);
       append(opened, writer -> writer.append(TIME_MS, utf8("k"), utf8("one")));
       append(

@@ -40,7 +40,7 @@ class LostRecordsOutputTest {
         LogSettings.of(
             Map.of("segment.bytes", Integer.toString(10 * batchBytes), "retention.ms", "-1"));
     try (LogStore store =
-        LogStore.open(data, new StoreSettings(topic -> log, 300_000, 300_000, 60_000, 1))) {
+        LogStore.open(data, StoreSettings.of(topic -> log, 300_000, 300_000, 60_000, 1))) {
       PartitionLog orders = store.create(new TopicPartition("orders", 0), new TopicId(1, 2), log);
       for (int i = 0; i < 30; i++) {
         orders.append(batch(), 0, AppendSource.CLIENT);

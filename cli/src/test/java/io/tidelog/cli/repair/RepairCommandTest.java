@@ -48,7 +48,7 @@ class RepairCommandTest {
     data = Files.createDirectories(temporary.resolve("data"));
     log = data.resolve("orders-0/00000000000000000000.log");
     StoreSettings settings =
-        new StoreSettings(topic -> LogSettings.DEFAULTS, 300_000, 300_000, 60_000, 1);
+        StoreSettings.of(topic -> LogSettings.DEFAULTS, 300_000, 300_000, 60_000, 1);
     try (LogStore store = LogStore.open(data, settings)) {
       PartitionLog orders =
           store.create(new TopicPartition("orders", 0), new TopicId(1, 2), LogSettings.DEFAULTS);
@@ -270,7 +270,7 @@ class RepairCommandTest {
         .isEqualTo(ExitCode.USAGE);
     flip(BATCH_BYTES + 68);
     StoreSettings settings =
-        new StoreSettings(topic -> LogSettings.DEFAULTS, 300_000, 300_000, 60_000, 1);
+        StoreSettings.of(topic -> LogSettings.DEFAULTS, 300_000, 300_000, 60_000, 1);
     try (LogStore store = LogStore.open(data, settings)) {
       assertThat(store.partitions()).hasSize(1);
       CommandRun run = CommandRun.of("repair", "--apply", data.toString());

@@ -94,7 +94,7 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
     Surroundings around =
         new Surroundings(disk, clock, new SplittableRandom(1), new Timers(), StoreEvents.SILENT);
     StoreSettings storeSettings =
-        new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1)
+        StoreSettings.of(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1)
             .withReservedBytes(1 << 20)
             .inCluster(new ReplicaSettings(5000, false, unusable, ClockCheck.NONE));
     disk.limitSpace(2 << 20); // With little space, the store checks it on every run of its timer.

@@ -1,6 +1,7 @@
 package io.tidelog.storage.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.storage.ids.OffsetRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -25,7 +26,7 @@ public final class LossTimes {
 
   private final CheckpointLines<Entry> lines;
 
-  private record Entry(LostRange range, long timeMs) {}
+  private record Entry(OffsetRange range, long timeMs) {}
 
   public LossTimes(Disk disk, Path partitionDirectory) {
     Path file = partitionDirectory.resolve(FILE_NAME);
@@ -43,7 +44,7 @@ public final class LossTimes {
   }
 
   /** Adds ranges, durably. */
-  public void add(List<LostRange> ranges, Instant time) throws IOException {
+  public void add(List<OffsetRange> ranges, Instant time) throws IOException {
     List<Entry> entries = new ArrayList<>(read());
     ranges.forEach(range -> entries.add(new Entry(range, time.toEpochMilli())));
     lines.write(entries);
@@ -67,9 +68,7 @@ public final class LossTimes {
     @Override
     public Entry parse(String[] fields) {
       CheckpointLines.requireFields(fields, 3);
-      return new Entry(
-          new LostRange(CheckpointLines.offset(fields[0]), CheckpointLines.offset(fields[1])),
-          CheckpointLines.offset(fields[2]));
+      return new Entry(LostOffsets.rangeIn(fields), CheckpointLines.offset(fields[2]));
     }
 
     @Override

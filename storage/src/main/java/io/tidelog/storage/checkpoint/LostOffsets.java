@@ -1,6 +1,7 @@
 package io.tidelog.storage.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.storage.ids.OffsetRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.List;
 public final class LostOffsets {
   public static final String FILE_NAME = "lost-offsets-checkpoint";
 
-  private final CheckpointLines<LostRange> lines;
+  private final CheckpointLines<OffsetRange> lines;
 
   public LostOffsets(Disk disk, Path partitionDirectory) {
     this(disk, partitionDirectory, SideFile.LOST);
@@ -38,25 +39,40 @@ public final class LostOffsets {
    *
    * @throws MalformedFileException if the file breaks its format
    */
-  public List<LostRange> read() throws IOException {
+  public List<OffsetRange> read() throws IOException {
     return lines.read();
   }
 
   /** Replaces the file, durably. */
-  public void write(List<LostRange> ranges) throws IOException {
+  public void write(List<OffsetRange> ranges) throws IOException {
+    ranges.forEach(LostOffsets::checked);
     lines.write(ranges);
   }
 
-  private record RangeFormat(SideFile kind) implements CheckpointLines.Format<LostRange> {
+  /** The range in the first two fields of a line. */
+  static OffsetRange rangeIn(String[] fields) {
+    return checked(
+        new OffsetRange(CheckpointLines.offset(fields[0]), CheckpointLines.offset(fields[1])));
+  }
+
+  private static OffsetRange checked(OffsetRange range) {
+    if (range.start() < 0 || range.start() == range.end()) {
+      throw new IllegalArgumentException(
+          "Invalid offset range: " + range.start() + " to " + range.end());
+    }
+    return range;
+  }
+
+  private record RangeFormat(SideFile kind) implements CheckpointLines.Format<OffsetRange> {
     @Override
-    public void append(StringBuilder line, LostRange range) {
+    public void append(StringBuilder line, OffsetRange range) {
       line.append(range.start()).append(' ').append(range.end());
     }
 
     @Override
-    public LostRange parse(String[] fields) {
+    public OffsetRange parse(String[] fields) {
       CheckpointLines.requireFields(fields, 2);
-      return new LostRange(CheckpointLines.offset(fields[0]), CheckpointLines.offset(fields[1]));
+      return rangeIn(fields);
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.tidelog.storage.loss;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.checkpoint.SideFile;
 import io.tidelog.storage.ids.OffsetRange;
@@ -159,7 +158,7 @@ public final class LostRanges {
     }
     OffsetRanges ranges = next.encode(file);
     file.in(disk.get(), to)
-        .write(ranges.stream().map(range -> new LostRange(range.start(), range.end())).toList());
+        .write(ranges.stream().toList());
     if (to.equals(directory)) {
       stored.put(file, ranges);
     }

@@ -77,11 +77,6 @@ public final class ProducerSnapshots {
     return directory.resolve(fileName(offset));
   }
 
-  /** The offsets that have a snapshot, as they are now. */
-  public List<Long> offsets() {
-    return List.copyOf(offsets);
-  }
-
   /** Whether there is a snapshot at this offset. */
   public boolean has(long offset) {
     return offsets.contains(offset);

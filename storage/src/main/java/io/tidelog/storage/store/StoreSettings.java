@@ -40,40 +40,16 @@ public record StoreSettings(
     Optional<ReplicaSettings> replicas,
     BiPredicate<TopicPartition, LogSettings> hasCopy) {
   public static final StoreSettings DEFAULTS =
-      new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
+      of(_ -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
 
-  /** With the default {@link FileLimits}. */
-  public StoreSettings(
-      Function<TopicPartition, LogSettings> logSettings,
-      long flushCheckIntervalMs,
-      long retentionCheckIntervalMs,
-      long checkpointIntervalMs,
-      int recoveryThreads,
-      long reservedBytes,
-      Function<TopicPartition, TopicId> topicIds,
-      CleanerSettings cleaner) {
-    this(
-        logSettings,
-        flushCheckIntervalMs,
-        retentionCheckIntervalMs,
-        checkpointIntervalMs,
-        recoveryThreads,
-        reservedBytes,
-        topicIds,
-        cleaner,
-        FileLimits.DEFAULTS,
-        Optional.empty(),
-        (partition, settings) -> false);
-  }
-
-  /** Derives the reserve from the disk's size, and reads topic ids only from the directories. */
-  public StoreSettings(
+  /** For a single node, with the defaults of all other settings. */
+  public static StoreSettings of(
       Function<TopicPartition, LogSettings> logSettings,
       long flushCheckIntervalMs,
       long retentionCheckIntervalMs,
       long checkpointIntervalMs,
       int recoveryThreads) {
-    this(
+    return new StoreSettings(
         logSettings,
         flushCheckIntervalMs,
         retentionCheckIntervalMs,
@@ -81,7 +57,10 @@ public record StoreSettings(
         recoveryThreads,
         DiskReserve.BY_SIZE,
         partition -> TopicId.ZERO,
-        CleanerSettings.DEFAULTS);
+        CleanerSettings.DEFAULTS,
+        FileLimits.DEFAULTS,
+        Optional.empty(),
+        (_, _) -> false);
   }
 
   /** Returns a copy with another tidelog.reserved.disk.bytes. */

@@ -97,7 +97,7 @@ class ConcurrentUseTest {
     store =
         LogStore.open(
             List.of(directory),
-            new StoreSettings(partition -> settings, 10, 3_600_000, 10, 1),
+            StoreSettings.of(partition -> settings, 10, 3_600_000, 10, 1),
             new Surroundings(
                 new NioDisk(),
                 new SimClock(),

@@ -3,9 +3,9 @@ package io.tidelog.storage.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.storage.checkpoint.LostOffsets;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.store.Damage;
 import io.tidelog.storage.store.Lab;
@@ -83,7 +83,7 @@ class GapsBetweenSegmentsTest {
   @Test
   void a_gap_that_repair_recorded_is_not_logged() throws IOException {
     deleteSecondSegment();
-    new LostOffsets(disk, FOLDER).write(List.of(new LostRange(4, 8)));
+    new LostOffsets(disk, FOLDER).write(List.of(new OffsetRange(4, 8)));
     try (Lab lab = open()) {
       assertThat(Lab.values(lab.orders())).hasSize(6);
       assertThat(lab.events).isEmpty();
@@ -107,7 +107,7 @@ class GapsBetweenSegmentsTest {
     deleteSecondSegment();
     crashWithRecoveryPoint(recoveryPoint);
     if (isGivenUp) {
-      new LostOffsets(disk, FOLDER).write(List.of(new LostRange(4, 8)));
+      new LostOffsets(disk, FOLDER).write(List.of(new OffsetRange(4, 8)));
     }
 
     assertThat(findings().stream().anyMatch(each -> each.found().contains("startup truncates")))

@@ -73,7 +73,7 @@ class LastRunIsJudgedByItsMarkerTest {
     try (LogStore store =
         LogStore.open(
             List.of(DATA),
-            new StoreSettings(_ -> settings, 3_000, 300_000, 60_000, 1)
+            StoreSettings.of(_ -> settings, 3_000, 300_000, 60_000, 1)
                 .withCopies((_, _) -> hasBackup),
             new Surroundings(
                 disk,

@@ -2,7 +2,6 @@ package io.tidelog.storage.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.SideFile;
 import io.tidelog.storage.heal.ColdCheck;
 import io.tidelog.storage.heal.LogHealing;
@@ -230,11 +229,11 @@ class LossesAreRecordedTest {
   @Test
   void a_replica_whose_list_of_missing_offsets_is_corrupt_records_that_its_end_is_unknown()
       throws IOException {
-    SideFile.MISSING.in(disk, FOLDER).write(List.of(new LostRange(10, Long.MAX_VALUE)));
+    SideFile.MISSING.in(disk, FOLDER).write(List.of(new OffsetRange(10, Long.MAX_VALUE)));
     new Damage(disk).invert(FOLDER.resolve(SideFile.MISSING.fileName()), 0);
     LostRanges.open(disk, FOLDER, disk.list(FOLDER), true, warning -> {})
         .retain(new OffsetRange(0, 10));
     assertThat(SideFile.MISSING.in(disk, FOLDER).read())
-        .containsExactly(new LostRange(10, Long.MAX_VALUE));
+        .containsExactly(new OffsetRange(10, Long.MAX_VALUE));
   }
 }

@@ -46,7 +46,7 @@ record StatedStore(LogStore store, ManualScheduler scheduler, List<String> said)
     List<String> said = new ArrayList<>();
     LogSettings ofLogs = LogSettings.of(StatedDirectory.SETTINGS);
     StoreSettings settings =
-        new StoreSettings(partition -> ofLogs, 3_000, 300_000, 60_000, 1)
+        StoreSettings.of(partition -> ofLogs, 3_000, 300_000, 60_000, 1)
             .withTopicIds(partition -> isKnown(partition) ? Lab.ORDERS_ID : TopicId.ZERO);
     Surroundings around =
         new Surroundings(

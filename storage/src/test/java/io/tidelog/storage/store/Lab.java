@@ -106,7 +106,7 @@ public final class Lab implements AutoCloseable {
     this.store =
         LogStore.open(
             directories,
-            new StoreSettings(partition -> settings, 3_000, 300_000, 60_000, 1)
+            StoreSettings.of(partition -> settings, 3_000, 300_000, 60_000, 1)
                 .withReservedBytes(work.reservedBytes)
                 .withCleaner(work.cleaner)
                 .withFileLimits(work.files),

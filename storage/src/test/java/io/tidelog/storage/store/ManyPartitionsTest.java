@@ -110,7 +110,7 @@ class ManyPartitionsTest {
     SimClock clock = new SimClock();
     return LogStore.open(
         directories,
-        new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, threads),
+        StoreSettings.of(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, threads),
         new Surroundings(
             disk, clock, new SplittableRandom(1), new ManualScheduler(clock), StoreEvents.SILENT));
   }

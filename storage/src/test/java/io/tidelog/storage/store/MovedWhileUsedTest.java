@@ -104,7 +104,7 @@ class MovedWhileUsedTest {
   private LogStore open(LogSettings settings) throws IOException {
     return LogStore.open(
         List.of(root.resolve("first"), root.resolve("second")),
-        new StoreSettings(partition -> settings, 3_000, 300_000, 60_000, 1),
+        StoreSettings.of(partition -> settings, 3_000, 300_000, 60_000, 1),
         new Surroundings(
             new NioDisk(),
             InstantSource.system(),

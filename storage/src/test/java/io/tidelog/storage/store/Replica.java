@@ -33,7 +33,7 @@ final class Replica implements AutoCloseable {
     this.store =
         LogStore.open(
             List.of(directory),
-            new StoreSettings(partition -> settings, 3_000, 300_000, 60_000, 1)
+            StoreSettings.of(partition -> settings, 3_000, 300_000, 60_000, 1)
                 .withReservedBytes(0)
                 .withTopicIds(partition -> Lab.ORDERS_ID)
                 .inCluster(new ReplicaSettings(5_000, isFsync)),

@@ -78,7 +78,7 @@ final class StoredLog {
   LogStore open(Disk on, SimClock clock, Scheduler scheduler, boolean isReplica)
       throws IOException {
     LogSettings log = LogSettings.of(config());
-    StoreSettings settings = new StoreSettings(any -> log, 3_000, 300_000, 60_000, 1);
+    StoreSettings settings = StoreSettings.of(any -> log, 3_000, 300_000, 60_000, 1);
     return LogStore.open(
         List.of(DATA),
         isReplica ? settings.inCluster() : settings,

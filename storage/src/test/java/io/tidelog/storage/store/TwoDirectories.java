@@ -29,7 +29,7 @@ final class TwoDirectories implements AutoCloseable {
     this.store =
         LogStore.open(
             List.of(FIRST, SECOND),
-            new StoreSettings(partition -> settings, 3_000, 300_000, 60_000, 1),
+            StoreSettings.of(partition -> settings, 3_000, 300_000, 60_000, 1),
             new Surroundings(
                 disk,
                 clock,

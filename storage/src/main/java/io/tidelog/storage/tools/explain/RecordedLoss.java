@@ -2,8 +2,8 @@ package io.tidelog.storage.tools.explain;
 
 import io.tidelog.storage.checkpoint.LossTimes;
 import io.tidelog.storage.checkpoint.LostOffsets;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.ids.OffsetRange;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -16,11 +16,11 @@ import java.util.Optional;
  * @param isTimeExact false if the repair stored no time, so that {@code time} is only the last
  *     change of {@code lost-offsets-checkpoint}
  */
-public record RecordedLoss(LostRange range, Instant time, boolean isTimeExact) {
+public record RecordedLoss(OffsetRange range, Instant time, boolean isTimeExact) {
 
   /** The recorded loss that includes an offset. */
   public static Optional<RecordedLoss> at(PartitionOnDisk log, long offset) throws IOException {
-    Optional<LostRange> range;
+    Optional<OffsetRange> range;
     try {
       range =
           new LostOffsets(log.disk(), log.directory())

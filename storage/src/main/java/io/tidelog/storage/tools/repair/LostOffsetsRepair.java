@@ -2,7 +2,6 @@ package io.tidelog.storage.tools.repair;
 
 import io.tidelog.storage.checkpoint.LossTimes;
 import io.tidelog.storage.checkpoint.LostOffsets;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.checkpoint.SideFile;
 import io.tidelog.storage.ids.OffsetRange;
@@ -43,35 +42,28 @@ final class LostOffsetsRepair {
   Optional<RepairStep> step(List<OffsetRange> notCompacted, boolean acceptsMissing)
       throws IOException {
     List<OffsetRange> missing =
-        acceptsMissing
-            ? read(SideFile.MISSING.in(target.disk(), target.folder())).stream()
-                .map(LostOffsetsRepair::range)
-                .toList()
-            : List.of();
+        acceptsMissing ? read(SideFile.MISSING.in(target.disk(), target.folder())) : List.of();
     if (notCompacted.isEmpty() && missing.isEmpty()) {
       return Optional.empty();
     }
-    List<LostRange> known = read(new LostOffsets(target.disk(), target.folder()));
-    List<LostRange> fresh = new ArrayList<>();
+    List<OffsetRange> known = read(new LostOffsets(target.disk(), target.folder()));
+    List<OffsetRange> fresh = new ArrayList<>();
     NavigableSet<Long> bases = target.files().logs();
     if (!bases.isEmpty() && bases.first() > 0) {
-      fresh.addAll(overlap(new LostRange(0, bases.first()), missing));
+      fresh.addAll(overlap(new OffsetRange(0, bases.first()), missing));
     }
     gaps().forEach(gap -> fresh.addAll(overlap(gap, OffsetRanges.of(notCompacted).plus(missing))));
     return record(known, fresh);
   }
 
-  private Optional<RepairStep> record(List<LostRange> known, List<LostRange> found) {
-    List<LostRange> fresh =
+  private Optional<RepairStep> record(List<OffsetRange> known, List<OffsetRange> found) {
+    List<OffsetRange> fresh =
         found.stream().filter(gap -> known.stream().noneMatch(old -> covers(old, gap))).toList();
     if (fresh.isEmpty()) {
       return Optional.empty();
     }
-    List<OffsetRange> earlier = known.stream().map(LostOffsetsRepair::range).toList();
-    OffsetRanges lost =
-        OffsetRanges.of(fresh.stream().map(LostOffsetsRepair::range).toList()).minus(earlier);
-    String ranges =
-        fresh.stream().map(gap -> range(gap).describe()).collect(Collectors.joining(", "));
+    OffsetRanges lost = OffsetRanges.of(fresh).minus(known);
+    String ranges = fresh.stream().map(OffsetRange::describe).collect(Collectors.joining(", "));
     return Optional.of(
         new RepairStep(
             Kind.NOTE_LOSS,
@@ -86,41 +78,34 @@ final class LostOffsetsRepair {
    * compacted log could be compaction's.
    */
   Optional<RepairStep> stepBefore(List<RepairStep> others) throws IOException {
-    List<LostRange> known = read(new LostOffsets(target.disk(), target.folder()));
-    List<LostRange> fresh =
+    List<OffsetRange> known = read(new LostOffsets(target.disk(), target.folder()));
+    List<OffsetRange> fresh =
         OffsetRanges.of(others.stream().flatMap(step -> step.lost().stream()).toList()).stream()
-            .map(lost -> new LostRange(lost.start(), lost.end()))
             .toList();
     return record(known, fresh).map(step -> step.withLost(List.of()));
   }
 
-  private static OffsetRange range(LostRange lost) {
-    return new OffsetRange(lost.start(), lost.end());
+  private static List<OffsetRange> overlap(OffsetRange gap, List<OffsetRange> ranges) {
+    return OffsetRanges.of(gap.start(), gap.end()).intersect(ranges).stream().toList();
   }
 
-  private static List<LostRange> overlap(LostRange gap, List<OffsetRange> ranges) {
-    return OffsetRanges.of(gap.start(), gap.end()).intersect(ranges).stream()
-        .map(range -> new LostRange(range.start(), range.end()))
-        .toList();
-  }
-
-  private static boolean covers(LostRange outer, LostRange inner) {
+  private static boolean covers(OffsetRange outer, OffsetRange inner) {
     return outer.start() <= inner.start() && outer.end() >= inner.end();
   }
 
-  private void write(List<LostRange> known, List<LostRange> fresh, Quarantine quarantine)
+  private void write(List<OffsetRange> known, List<OffsetRange> fresh, Quarantine quarantine)
       throws IOException {
     quarantine.keep(file);
-    List<LostRange> all = new ArrayList<>(known);
+    List<OffsetRange> all = new ArrayList<>(known);
     all.removeIf(old -> fresh.stream().anyMatch(gap -> covers(gap, old)));
     all.addAll(fresh);
-    all.sort(Comparator.comparingLong(LostRange::start));
+    all.sort(Comparator.comparingLong(OffsetRange::start));
     // Times first: once the ranges are recorded, no later run repeats this step.
     new LossTimes(target.disk(), target.folder()).add(fresh, clock.instant());
     new LostOffsets(target.disk(), target.folder()).write(all);
   }
 
-  private static List<LostRange> read(LostOffsets file) throws IOException {
+  private static List<OffsetRange> read(LostOffsets file) throws IOException {
     try {
       return file.read();
     } catch (MalformedFileException corrupt) {
@@ -128,15 +113,15 @@ final class LostOffsetsRepair {
     }
   }
 
-  private List<LostRange> gaps() throws IOException {
-    List<LostRange> gaps = new ArrayList<>();
+  private List<OffsetRange> gaps() throws IOException {
+    List<OffsetRange> gaps = new ArrayList<>();
     PartitionDirectory files = target.files();
     NavigableSet<Long> bases = files.logs();
     for (long base : bases) {
       long end = files.endOffset(base);
       Long next = bases.higher(base);
       if (next != null && end < next) {
-        gaps.add(new LostRange(end, next));
+        gaps.add(new OffsetRange(end, next));
       }
     }
     return gaps;

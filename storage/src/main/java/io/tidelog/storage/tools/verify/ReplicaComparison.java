@@ -4,12 +4,12 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.checkpoint.LostOffsets;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
 import io.tidelog.storage.checkpoint.SideFile;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicId;
 import io.tidelog.storage.ids.TopicPartition;
@@ -183,7 +183,7 @@ public record ReplicaComparison(List<Finding> findings, int partitions, long bat
     private final Iterator<Long> bases;
     private DiskFile file;
     private SoundWalk walk;
-    private final List<LostRange> lost = new ArrayList<>();
+    private final List<OffsetRange> lost = new ArrayList<>();
     private boolean isIncomplete;
 
     /** Null at the end. */

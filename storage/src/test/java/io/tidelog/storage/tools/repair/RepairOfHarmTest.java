@@ -7,7 +7,6 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.storage.checkpoint.LostOffsets;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.store.Lab;
@@ -180,7 +179,8 @@ class RepairOfHarmTest {
 
       assertThat(apply(disk).isSound()).isTrue();
 
-      assertThat(new LostOffsets(disk, FOLDER).read()).containsExactly(new LostRange(first, next));
+      assertThat(new LostOffsets(disk, FOLDER).read())
+          .containsExactly(new OffsetRange(first, next));
       VerifyReport report = SmallDirectory.verify(disk);
       assertThat(report.isSound()).as("%s", report.findings()).isTrue();
       assertThat(report.findings())

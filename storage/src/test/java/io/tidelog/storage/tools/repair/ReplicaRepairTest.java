@@ -3,11 +3,11 @@ package io.tidelog.storage.tools.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.storage.checkpoint.CleanShutdownMarker;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.checkpoint.SideFile;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.store.Damage;
 import io.tidelog.storage.store.Lab;
@@ -28,7 +28,8 @@ class ReplicaRepairTest {
   private static final Path DATA = Path.of("/data");
   private static final Path LOG = SegmentFiles.path(DATA.resolve("orders-0"), 0, SegmentFiles.LOG);
 
-  private static final LostRange UNKNOWN_END = new LostRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
+  private static final OffsetRange UNKNOWN_END =
+      new OffsetRange(Long.MAX_VALUE - 1, Long.MAX_VALUE);
 
   private final SimDisk disk = new SimDisk(1);
   private final OffsetCheckpoint highWatermarks =
@@ -113,7 +114,7 @@ class ReplicaRepairTest {
 
     assertThat(marker.brokerEpoch()).hasValue(-1);
     assertThat(CleanShutdownMarker.ofFsyncMode(disk, DATA).exists()).isFalse();
-    assertThat(missing()).containsExactly(new LostRange(4, 5));
+    assertThat(missing()).containsExactly(new OffsetRange(4, 5));
   }
 
   @Test
@@ -122,7 +123,7 @@ class ReplicaRepairTest {
 
     repair();
 
-    assertThat(missing()).containsExactly(new LostRange(5, 10), UNKNOWN_END);
+    assertThat(missing()).containsExactly(new OffsetRange(5, 10), UNKNOWN_END);
   }
 
   @Test
@@ -135,13 +136,13 @@ class ReplicaRepairTest {
 
     repair(VerifyOptions.batches().withTopics(topic -> Optional.of(orders)));
 
-    assertThat(missing()).containsExactly(new LostRange(0, 10), UNKNOWN_END);
+    assertThat(missing()).containsExactly(new OffsetRange(0, 10), UNKNOWN_END);
     assertThat(disk.exists(LOG)).isTrue();
     assertThat(new OffsetCheckpoint(disk, DATA, Kind.LOG_START).read().getOrDefault(Lab.ORDERS, 0L))
         .isZero();
   }
 
-  private List<LostRange> missing() throws IOException {
+  private List<OffsetRange> missing() throws IOException {
     return SideFile.MISSING.in(disk, LOG.getParent()).read();
   }
 }
