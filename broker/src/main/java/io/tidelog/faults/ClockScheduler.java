@@ -1,5 +1,6 @@
 package io.tidelog.faults;
 
+import io.tidelog.storage.runtime.Platform;
 import io.tidelog.storage.runtime.Scheduler;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -55,6 +56,14 @@ public final class ClockScheduler implements Scheduler {
   @Override
   public Scheduler lane(Lane lane) {
     return lanes.getOrDefault(lane, this);
+  }
+
+  @Override
+  public void allowThreads(int threads) {}
+
+  @Override
+  public Platform platform() {
+    return Platform.SYSTEM;
   }
 
   @Override

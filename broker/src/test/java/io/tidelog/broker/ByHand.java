@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Background work of which a test runs the part that comes again and again, when it likes. */
-final class ByHand implements Scheduler {
+final class ByHand implements Scheduler.Driven {
   private final Scheduler real = SimBroker.background();
   private final List<Runnable> again = new ArrayList<>();
 

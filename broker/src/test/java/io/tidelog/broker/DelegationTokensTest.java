@@ -310,7 +310,7 @@ class DelegationTokensTest {
   }
 
   /** Hands the periodic check for expired tokens to the test. */
-  private final class CheckCapture implements Scheduler {
+  private final class CheckCapture implements Scheduler.Driven {
     private final Scheduler threads = ThreadScheduler.start(1, (message, cause) -> {});
 
     @Override

@@ -21,7 +21,7 @@ class FullDiskBrokerTest {
   private static final long RESERVED = 1 << 20;
 
   /** Background work that a test runs when it likes. */
-  private static final class ByHand implements Scheduler {
+  private static final class ByHand implements Scheduler.Driven {
     private final Scheduler real = SimBroker.background();
     private final List<Runnable> everyNowAndThen = new ArrayList<>();
     private final SimClock clock = new SimClock();

@@ -51,7 +51,7 @@ class LibraryAdoptionCrashTest {
   private static final AtomicLong SEEDS = new AtomicLong();
 
   /** Runs an fsync on the caller's thread, so that a power cut reaches the caller. */
-  private static final class Inline implements Scheduler {
+  private static final class Inline implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {
       work.run();

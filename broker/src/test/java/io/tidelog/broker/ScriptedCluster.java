@@ -386,7 +386,7 @@ final class ScriptedCluster implements AutoCloseable {
   }
 
   /** Runs immediate work on a thread, and leaves periodic work to {@link #advanceMs}. */
-  private final class Background implements Scheduler {
+  private final class Background implements Scheduler.Driven {
     private final Scheduler real = SimBroker.background();
 
     @Override

@@ -47,7 +47,7 @@ final class SimBroker {
   }
 
   /** Background work that can be kept waiting. */
-  static final class HeldScheduler implements Scheduler {
+  static final class HeldScheduler implements Scheduler.Driven {
     private final Scheduler real = background();
     private final List<Runnable> held = new ArrayList<>();
     private boolean holds;

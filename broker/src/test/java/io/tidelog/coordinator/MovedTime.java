@@ -11,7 +11,7 @@ import java.util.PriorityQueue;
  * A clock and the work that waits for it. Both stand still until a test moves them; work that comes
  * due runs on the test's thread, at its time.
  */
-public final class MovedTime implements InstantSource, Scheduler {
+public final class MovedTime implements InstantSource, Scheduler.Driven {
   private record Waiting(long dueMs, long number, Runnable work) {}
 
   private final PriorityQueue<Waiting> waiting =

@@ -150,7 +150,7 @@ public final class TestTopics implements AutoCloseable {
   }
 
   /** Background work that is never done. */
-  public static class Still implements Scheduler {
+  public static class Still implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {}
 

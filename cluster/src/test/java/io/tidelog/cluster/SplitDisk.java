@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -190,6 +191,37 @@ final class SplitDisk implements Disk {
   @Override
   public DiskLock lock(Path path) throws IOException {
     return of(path).lock(path);
+  }
+
+  @Override
+  public boolean isReserved(String name) {
+    return false;
+  }
+
+  @Override
+  public void makePrivate(Path directory) {}
+
+  @Override
+  public void restrictLike(Path source, Path copy) {}
+
+  @Override
+  public long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  @Override
+  public String identityOf(Path file) {
+    return "";
+  }
+
+  @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return () -> 0;
   }
 
   @Override

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.utils.Time;
 
 /** One run of a broker's JVM. Its threads are events, which interleave between tasks. */
-final class BrokerProcess implements Scheduler, Platform, Time {
+final class BrokerProcess implements Scheduler.Driven, Platform, Time {
   final Machine machine;
   final EventLoop loop = new Loop();
   long pausedUntilMs;
@@ -131,7 +131,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   }
 
   /** Each sync takes its own time, so they end out of order, and some outlast a whole fault. */
-  private final class Syncs implements Scheduler {
+  private final class Syncs implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {
       boolean isLate = events.fault(4);

@@ -157,6 +157,32 @@ final class NodeDisks implements Disk {
   }
 
   @Override
+  public boolean isReserved(String name) {
+    return false;
+  }
+
+  @Override
+  public void makePrivate(Path directory) {}
+
+  @Override
+  public void restrictLike(Path source, Path copy) {}
+
+  @Override
+  public long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  @Override
+  public String identityOf(Path file) {
+    return "";
+  }
+
+  @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
+  @Override
   public long usableBytes(Path path) throws IOException {
     return of(path).usableBytes(path);
   }

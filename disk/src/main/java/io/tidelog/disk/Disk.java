@@ -40,35 +40,29 @@ public interface Disk {
   void setModifiedMs(Path file, long timeMs) throws IOException;
 
   /** Whether the file system keeps this name for a device. */
-  default boolean isReserved(String name) {
-    return false;
-  }
+  boolean isReserved(String name);
 
   /** Creates a directory and those above it that are missing; no error if it is there. */
   void createDirectories(Path directory) throws IOException;
 
   /** Lets only the owner use a directory. Does nothing on a file system without such modes. */
-  default void makePrivate(Path directory) throws IOException {}
+  void makePrivate(Path directory) throws IOException;
 
   /**
    * Closes the directory of a copy to the users who cannot read the directory of its source.
    *
    * @throws java.nio.file.FileSystemException if the copy stays more open than its source
    */
-  default void restrictLike(Path source, Path copy) throws IOException {}
+  void restrictLike(Path source, Path copy) throws IOException;
 
   /** When a file was created, or last changed if the file system does not record that. */
-  default long createdMs(Path file) throws IOException {
-    return modifiedMs(file);
-  }
+  long createdMs(Path file) throws IOException;
 
   /**
    * An id that stays the same when a file is written, renamed or remounted, and that differs for a
    * copy of the file. Empty if the file system has no such id.
    */
-  default String identityOf(Path file) throws IOException {
-    return "";
-  }
+  String identityOf(Path file) throws IOException;
 
   /**
    * Creates an empty file, open for reading and writing.
@@ -87,9 +81,7 @@ public interface Disk {
    * Like {@link #openReadOnly}, but {@link DiskFile#read} bypasses the page cache where the file
    * system allows that. It then shows what the device holds, and evicts nothing. For one thread.
    */
-  default DiskFile openUncached(Path file) throws IOException {
-    return openReadOnly(file);
-  }
+  DiskFile openUncached(Path file) throws IOException;
 
   /** Reads a small file, or the start of a larger one, into a heap buffer. */
   default ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
@@ -147,9 +139,7 @@ public interface Disk {
    * Counts the writes that a directory's device is known to have completed, for any process. The
    * count stays at 0 if the system does not report them. Reading it does not wait for the device.
    */
-  default LongSupplier completedWrites(Path directory) {
-    return () -> 0;
-  }
+  LongSupplier completedWrites(Path directory);
 
   /**
    * Whether the file system allocates space beyond the end of growing files, as XFS does. {@link

@@ -175,7 +175,7 @@ final class CountedNode implements AutoCloseable {
     broker.close();
   }
 
-  private final class Paused implements Scheduler {
+  private final class Paused implements Scheduler.Driven {
     @Override
     public Scheduler lane(Lane lane) {
       return threads.lane(lane);

@@ -110,7 +110,7 @@ final class SimLibrary implements AutoCloseable {
     directory.close();
   }
 
-  private class Lanes implements Scheduler {
+  private class Lanes implements Scheduler.Driven {
     private final ManualScheduler manual;
 
     Lanes(ManualScheduler manual) {

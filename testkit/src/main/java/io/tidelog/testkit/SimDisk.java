@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -458,6 +459,32 @@ public final class SimDisk implements Disk, AutoCloseable {
         }
       }
     }
+  }
+
+  @Override
+  public void makePrivate(Path directory) {}
+
+  @Override
+  public void restrictLike(Path source, Path copy) {}
+
+  @Override
+  public long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  @Override
+  public String identityOf(Path file) {
+    return "";
+  }
+
+  @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return () -> 0;
   }
 
   @Override

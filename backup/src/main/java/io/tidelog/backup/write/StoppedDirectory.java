@@ -132,7 +132,7 @@ public final class StoppedDirectory implements Source {
   }
 
   /** Retention and compaction must not run. */
-  private static final class NoBackground implements Scheduler {
+  private static final class NoBackground implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {}
 

@@ -76,7 +76,7 @@ class BarrierTest {
   }
 
   /** A clock and timers on which each response takes a set time. */
-  private static final class SlowMachine implements Platform, Scheduler {
+  private static final class SlowMachine implements Platform, Scheduler.Driven {
     private record Timer(long dueMs, Runnable work) {}
 
     private final Queue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));

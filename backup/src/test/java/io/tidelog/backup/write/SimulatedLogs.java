@@ -90,7 +90,7 @@ final class SimulatedLogs implements AutoCloseable {
   private int values;
 
   /** Runs background work only when it is asked to. */
-  static final class Steps implements Scheduler {
+  static final class Steps implements Scheduler.Driven {
     private final Queue<Runnable> due = new ConcurrentLinkedQueue<>();
 
     @Override

@@ -164,7 +164,7 @@ public final class OfflineCredentials {
     }
   }
 
-  private static final class Idle implements Scheduler {
+  private static final class Idle implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {}
 

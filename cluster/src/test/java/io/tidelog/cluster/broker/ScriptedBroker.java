@@ -182,7 +182,7 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
     store.close();
   }
 
-  private final class Timers implements Scheduler {
+  private final class Timers implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {
       immediate.add(work);

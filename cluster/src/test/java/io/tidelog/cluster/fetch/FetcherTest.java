@@ -636,7 +636,7 @@ class FetcherTest {
     assertThat(positions()).containsExactly("0@1");
   }
 
-  private final class Jobs implements Scheduler {
+  private final class Jobs implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {
       jobs.add(work);

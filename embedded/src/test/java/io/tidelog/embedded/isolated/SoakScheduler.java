@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Runs a node's background work on the movable clock, and its backup rounds on request. Connections
  * keep the real time, so that an advance does not close them as idle.
  */
-final class SoakScheduler implements Scheduler, Platform {
+final class SoakScheduler implements Scheduler.Driven, Platform {
   private static final String BACKUP_THREAD = "tidelog-backup";
 
   private final MovableClock clock;

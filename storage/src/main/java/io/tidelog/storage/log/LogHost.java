@@ -23,9 +23,7 @@ public interface LogHost {
   void saveRecoveryPoint(PartitionLog log) throws IOException;
 
   /** Makes the durable recovery point at least this offset, and at most the log's own. */
-  default void saveRecoveryPoint(PartitionLog log, long atLeast) throws IOException {
-    saveRecoveryPoint(log);
-  }
+  void saveRecoveryPoint(PartitionLog log, long atLeast) throws IOException;
 
   /**
    * Accounts for the disk space of a client's batch.
@@ -42,14 +40,10 @@ public interface LogHost {
   boolean takeKnownRoom(Path folder, int batchBytes);
 
   /** Marks the data directory of a log as blocked, until the result is run. */
-  default Runnable markBlocked(Path folder) {
-    return () -> {};
-  }
+  Runnable markBlocked(Path folder);
 
   /** Whether a write in the data directory of a log is known to be blocked. */
-  default boolean isBlocked(Path folder) {
-    return false;
-  }
+  boolean isBlocked(Path folder);
 
   /** Called before a log is truncated to an end offset. */
   void cutting(PartitionLog log, long end) throws IOException;
@@ -57,67 +51,45 @@ public interface LogHost {
   /** Runs work once after a delay, in the background. */
   void later(long delayMs, Runnable work);
 
-  /** The time on which delays are measured. The default suits a test that drives the clock. */
-  default long elapsedMs(InstantSource wallClock) {
-    return wallClock.millis();
-  }
+  /** The time on which delays are measured. */
+  long elapsedMs(InstantSource wallClock);
 
   /** Decides whether anything may expire by the wall clock. */
-  default ClockCheck clockCheck() {
-    return ClockCheck.NONE;
-  }
+  ClockCheck clockCheck();
 
   /** Reports that corrupt data on disk was repaired. */
   void repaired(String sentence);
 
   /** Reports segments that were deleted while a log was opened. */
-  default void deleted(String sentence) {}
+  void deleted(String sentence);
 
   /** Reports a failure. */
   void noticed(String sentence);
 
   /** The cache that the segments of all logs share, or empty for small separate ones. */
-  default Optional<FileCache> fileCache() {
-    return Optional.empty();
-  }
+  Optional<FileCache> fileCache();
 
   /** Empty unless the logs are replicas. */
-  default Optional<ReplicaHost> replicaHost() {
-    return Optional.empty();
-  }
+  Optional<ReplicaHost> replicaHost();
 
   /** Whether a backup or a remote store may have a log's records, and is asked for lost ones. */
-  default boolean hasCopy(TopicPartition partition, LogSettings settings) {
-    return false;
-  }
+  boolean hasCopy(TopicPartition partition, LogSettings settings);
 
   /** Whether a log may have been compacted, or may have copied one that was. */
-  default boolean allowsGaps(PartitionLog log) {
-    return true;
-  }
+  boolean allowsGaps(PartitionLog log);
 
   /** The same for a log that is being opened: whether a cleaner checkpoint listed it at startup. */
-  default boolean hadAllowedGaps(TopicPartition partition) {
-    return false;
-  }
+  boolean hadAllowedGaps(TopicPartition partition);
 
   /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
-  default Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver() {
-    return Optional.empty();
-  }
+  Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver();
 
   /** Whether the run that crashed in a log's directory had synced its ABORT markers. */
-  default boolean hadSyncedDecisions(Path folder) {
-    return false;
-  }
+  boolean hadSyncedDecisions(Path folder);
 
   /** Whether the run that crashed had synced this log up to its checkpointed high watermark. */
-  default boolean hadSyncedCommits(Path folder, TopicPartition partition) {
-    return false;
-  }
+  boolean hadSyncedCommits(Path folder, TopicPartition partition);
 
-  /** Runs the syncs of the logs. The default uses the threads of {@link #later}. */
-  default SyncService syncService() {
-    return new SyncService(work -> later(0, work), () -> 0, () -> 0);
-  }
+  /** Runs the syncs of the logs. */
+  SyncService syncService();
 }

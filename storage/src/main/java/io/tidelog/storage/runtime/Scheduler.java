@@ -33,19 +33,14 @@ public interface Scheduler extends Closeable {
     }
   }
 
-  /**
-   * A scheduler with threads of its own, which start on first use. It is closed with this one. The
-   * default suits a scheduler that a test drives.
-   */
-  default Scheduler lane(Lane lane) {
-    return this;
-  }
+  /** A scheduler with threads of its own, which start on first use. It is closed with this one. */
+  Scheduler lane(Lane lane);
 
   /**
    * Lets this many tasks run at once, but never fewer than at the start. It has no effect on a
    * scheduler whose size its creator has chosen.
    */
-  default void allowThreads(int threads) {}
+  void allowThreads(int threads);
 
   /** Runs soon, on a background thread. */
   void execute(Runnable work);
@@ -58,22 +53,15 @@ public interface Scheduler extends Closeable {
 
   /**
    * The time on which delays are measured, in milliseconds from any origin. Timeouts use it, so
-   * that a step of the wall clock does not end them. The default suits a scheduler that a test
-   * drives with the given clock.
+   * that a step of the wall clock does not end them.
    */
-  default long elapsedMs(InstantSource wallClock) {
-    return wallClock.millis();
-  }
+  long elapsedMs(InstantSource wallClock);
 
   /** Whether a test moves the clock, also while the node is stopped, and expects no wait. */
-  default boolean hasTestClock() {
-    return false;
-  }
+  boolean hasTestClock();
 
   /** The source of all other threads of this scheduler's node, and of its monotonic clock. */
-  default Platform platform() {
-    return Platform.SYSTEM;
-  }
+  Platform platform();
 
   /**
    * Stops: when this returns, no work is running and none starts. Delayed work that is not due is
@@ -81,4 +69,30 @@ public interface Scheduler extends Closeable {
    */
   @Override
   void close();
+
+  /** A scheduler without threads or a clock of its own: its owner runs the work, or drops it. */
+  interface Driven extends Scheduler {
+    @Override
+    default Scheduler lane(Lane lane) {
+      return this;
+    }
+
+    @Override
+    default void allowThreads(int threads) {}
+
+    @Override
+    default long elapsedMs(InstantSource wallClock) {
+      return wallClock.millis();
+    }
+
+    @Override
+    default boolean hasTestClock() {
+      return false;
+    }
+
+    @Override
+    default Platform platform() {
+      return Platform.SYSTEM;
+    }
+  }
 }

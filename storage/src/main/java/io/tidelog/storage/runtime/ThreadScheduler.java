@@ -134,6 +134,16 @@ public final class ThreadScheduler implements Scheduler {
   }
 
   @Override
+  public boolean hasTestClock() {
+    return false;
+  }
+
+  @Override
+  public Platform platform() {
+    return Platform.SYSTEM;
+  }
+
+  @Override
   public void execute(Runnable work) {
     atOnce.execute(guarded(work));
   }

@@ -42,7 +42,7 @@ class SyncServiceTest {
   private boolean hasThreads = true;
   private LogStore store;
 
-  private final class ByHand implements Scheduler {
+  private final class ByHand implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {
       if (!hasThreads) {

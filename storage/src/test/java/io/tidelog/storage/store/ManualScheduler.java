@@ -11,7 +11,7 @@ import java.util.PriorityQueue;
  * Background work that a test runs by hand, by moving a clock. Everything runs on the test's
  * thread.
  */
-public final class ManualScheduler implements Scheduler {
+public final class ManualScheduler implements Scheduler.Driven {
   private final SimClock clock;
   private final ArrayDeque<Runnable> soon = new ArrayDeque<>();
   private final PriorityQueue<Timed> timed =

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 /** A disk that tells a test of each call that reads or changes something, before it happens. */
 public final class WatchedDisk implements Disk {
@@ -138,6 +139,37 @@ public final class WatchedDisk implements Disk {
   public DiskLock lock(Path file) throws IOException {
     tell(Kind.LOCK, file, 0);
     return disk.lock(file);
+  }
+
+  @Override
+  public boolean isReserved(String name) {
+    return false;
+  }
+
+  @Override
+  public void makePrivate(Path directory) {}
+
+  @Override
+  public void restrictLike(Path source, Path copy) {}
+
+  @Override
+  public long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  @Override
+  public String identityOf(Path file) {
+    return "";
+  }
+
+  @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return () -> 0;
   }
 
   @Override

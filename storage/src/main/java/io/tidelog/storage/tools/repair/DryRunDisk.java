@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
  * A copy-on-write view of a disk: it reads the real files and keeps every change in memory. A plan
@@ -188,6 +189,37 @@ public final class DryRunDisk implements Disk {
   @Override
   public DiskLock lock(Path file) {
     return () -> {};
+  }
+
+  @Override
+  public boolean isReserved(String name) {
+    return false;
+  }
+
+  @Override
+  public void makePrivate(Path directory) {}
+
+  @Override
+  public void restrictLike(Path source, Path copy) {}
+
+  @Override
+  public long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  @Override
+  public String identityOf(Path file) {
+    return "";
+  }
+
+  @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return () -> 0;
   }
 
   @Override
