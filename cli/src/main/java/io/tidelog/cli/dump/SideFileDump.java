@@ -83,7 +83,7 @@ final class SideFileDump {
       throws IOException {
     for (OffsetRange stored : file.in(disk, directory).read()) {
       Row row = Row.of(file.name().toLowerCase(Locale.ROOT)).with("firstOffset", stored.start());
-      boolean isOpen = new OffsetRange(stored.start(), stored.end()).isOpen();
+      boolean isOpen = stored.isOpen();
       rows.row(isOpen ? row.with("endUnknown", true) : row.with("lastOffset", stored.end() - 1));
     }
   }

@@ -92,10 +92,7 @@ public final class LostRanges {
 
   private synchronized void read(SideFile file, Consumer<String> warnings) throws IOException {
     try {
-      List<OffsetRange> ranges =
-          file.in(disk.orElseThrow(), directory).read().stream()
-              .map(range -> new OffsetRange(range.start(), range.end()))
-              .toList();
+      List<OffsetRange> ranges = file.in(disk.orElseThrow(), directory).read().stream().toList();
       publish(state.decode(file, OffsetRanges.of(ranges)));
       stored.put(file, state.encode(file));
     } catch (MalformedFileException corrupt) {
@@ -157,8 +154,7 @@ public final class LostRanges {
       return;
     }
     OffsetRanges ranges = next.encode(file);
-    file.in(disk.get(), to)
-        .write(ranges.stream().toList());
+    file.in(disk.get(), to).write(ranges.stream().toList());
     if (to.equals(directory)) {
       stored.put(file, ranges);
     }

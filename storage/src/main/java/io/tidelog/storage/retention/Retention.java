@@ -4,7 +4,6 @@ import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.config.RetentionClock;
 import io.tidelog.storage.retention.Verdict.Decider;
 import io.tidelog.storage.retention.Verdict.Reason;
-import io.tidelog.storage.segment.Segment;
 import io.tidelog.storage.segment.TimedSegment;
 import io.tidelog.storage.view.LogView;
 import java.io.IOException;
@@ -35,18 +34,7 @@ public final class Retention {
     this.nowMs = nowMs;
   }
 
-  /**
-   * The segments to delete now, oldest first. Reads no more segments than necessary.
-   *
-   * @param segments the log's segments, oldest first
-   * @param view the log's offsets, read before the segments
-   */
-  public static List<Verdict> choose(
-      List<Segment> segments, LogView view, LogSettings settings, long nowMs) throws IOException {
-    return deletable(segments, view.offsets(), settings, nowMs);
-  }
-
-  /** Like {@link #choose}, for read-only descriptions of the segments. */
+  /** The segments to delete now, oldest first. Read the offsets before the segments. */
   public static List<Verdict> deletable(
       List<? extends TimedSegment> segments,
       LogView.Offsets offsets,
@@ -81,8 +69,8 @@ public final class Retention {
   }
 
   /**
-   * The verdict on each segment, assuming that all older ones are deleted. {@link #choose} returns
-   * those before the first segment that is kept.
+   * The verdict on each segment, assuming that all older ones are deleted. {@link #deletable}
+   * returns those before the first segment that is kept.
    *
    * @param segments the log's segments, oldest first
    */
