@@ -7,8 +7,8 @@
  * <p>Start reading at: {@code KraftNode}.
  *
  * <p>Uses: broker, broker.node, cluster.broker, cluster.controller, cluster.fetch, cluster.net,
- * cluster.raft, config, controller, disk, health, metadata, metrics, protocol, replica, security.acl,
- * storage.checkpoint, storage.ids, storage.pace, storage.runtime, storage.store,
+ * cluster.raft, config, controller, disk, health, metadata, metrics, protocol, replica,
+ * security.acl, storage.checkpoint, storage.ids, storage.pace, storage.runtime, storage.store,
  * storage.tools.verify, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: the thread that starts or closes the node. One timer thread serves all packages of
