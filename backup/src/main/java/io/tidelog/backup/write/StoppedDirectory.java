@@ -114,7 +114,7 @@ public final class StoppedDirectory implements Source {
       throws IOException {
     StartupValidator validator = new StartupValidator(disk, directories, settings);
     StoreSettings logs =
-        new StoreSettings(validator.admit(OptionalInt.empty()), 1, 1, 1, 2)
+        StoreSettings.of(validator.admit(OptionalInt.empty()), 1, 1, 1, 2)
             .withTopicIds(validator.topicIds())
             .withCopies((name, log) -> heals && BackupAgent.copies(name.topic()));
     return LogStore.open(
@@ -132,7 +132,7 @@ public final class StoppedDirectory implements Source {
   }
 
   /** Retention and compaction must not run. */
-  private static final class NoBackground implements Scheduler {
+  private static final class NoBackground implements Scheduler.Driven {
     @Override
     public void execute(Runnable work) {}
 

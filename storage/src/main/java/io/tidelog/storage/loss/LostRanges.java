@@ -2,7 +2,6 @@ package io.tidelog.storage.loss;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.storage.checkpoint.LostRange;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.checkpoint.SideFile;
 import io.tidelog.storage.ids.OffsetRange;
@@ -93,10 +92,7 @@ public final class LostRanges {
 
   private synchronized void read(SideFile file, Consumer<String> warnings) throws IOException {
     try {
-      List<OffsetRange> ranges =
-          file.in(disk.orElseThrow(), directory).read().stream()
-              .map(range -> new OffsetRange(range.start(), range.end()))
-              .toList();
+      List<OffsetRange> ranges = file.in(disk.orElseThrow(), directory).read().stream().toList();
       publish(state.decode(file, OffsetRanges.of(ranges)));
       stored.put(file, state.encode(file));
     } catch (MalformedFileException corrupt) {
@@ -158,8 +154,7 @@ public final class LostRanges {
       return;
     }
     OffsetRanges ranges = next.encode(file);
-    file.in(disk.get(), to)
-        .write(ranges.stream().map(range -> new LostRange(range.start(), range.end())).toList());
+    file.in(disk.get(), to).write(ranges.stream().toList());
     if (to.equals(directory)) {
       stored.put(file, ranges);
     }
