@@ -254,7 +254,7 @@ public final class LogStart {
     applyPlanSoon();
   }
 
-  private void orRetryStart(LogState.Change<IOException> step) {
+  private void orRetryStart(LogHandle.Change<IOException> step) {
     try {
       step.run();
     } catch (LogClosedException closedMeanwhile) {

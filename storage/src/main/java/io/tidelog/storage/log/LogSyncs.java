@@ -236,7 +236,7 @@ public final class LogSyncs {
   }
 
   /** Runs a flush on the caller's thread, so that the service knows of it. */
-  void trackFlush(LogState.Change<IOException> flush) throws IOException {
+  void trackFlush(LogHandle.Change<IOException> flush) throws IOException {
     unflushedBytes.set(0);
     service.trackFlush(this, awaitsSync(), flush);
   }

@@ -98,7 +98,7 @@ public final class SyncService {
     }
   }
 
-  void trackFlush(LogSyncs log, boolean isAwaited, LogState.Change<IOException> flush)
+  void trackFlush(LogSyncs log, boolean isAwaited, LogHandle.Change<IOException> flush)
       throws IOException {
     Directory directory = directoryOf(log);
     directory.writeBack.forget(log);
