@@ -14,7 +14,7 @@ import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicId;
 import io.tidelog.storage.ids.TopicPartition;
-import io.tidelog.storage.tools.verify.OldBatch;
+import io.tidelog.storage.scan.LegacyBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -399,7 +399,7 @@ public final class StartupValidator {
 
   private boolean startsWithOldMessage(Path file) throws IOException {
     try (DiskFile log = disk.openReadOnly(file)) {
-      return OldBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
+      return LegacyBatch.at(log, 0, (int) Math.min(log.sizeBytes(), Integer.MAX_VALUE)) != null;
     }
   }
 }

@@ -4,6 +4,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.segment.Segment;
 import java.io.IOException;
@@ -71,7 +72,12 @@ record Segments(Path directory, int count, int batches, int valueBytes, int inde
     Segment segment =
         Segment.create(
             new Segment.Setting(
-                new NioDisk(), directory, indexIntervalBytes, 0, System.err::println),
+                new NioDisk(),
+                directory,
+                indexIntervalBytes,
+                0,
+                System.err::println,
+                FileCache.forTool()),
             baseOffset);
     RecordBatch batch = batch();
     ByteBuffer run = ByteBuffer.allocateDirect(WRITE_BYTES);

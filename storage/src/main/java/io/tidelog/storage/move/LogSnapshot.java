@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.storage.checkpoint.EpochEntry;
 import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.log.LogClosedException;
 import io.tidelog.storage.log.LogHandle;
@@ -126,7 +127,12 @@ public final class LogSnapshot {
   private void reindexLast(Path target) throws IOException {
     Segment.Setting setting =
         new Segment.Setting(
-            disk, target, log.settings().indexIntervalBytes(), handle.nowMs(), corruption -> {});
+            disk,
+            target,
+            log.settings().indexIntervalBytes(),
+            handle.nowMs(),
+            corruption -> {},
+            FileCache.forTool());
     Segment copy = Segment.open(setting, view.active().baseOffset());
     try {
       copy.recover(view.end(), view.end(), batch -> {});

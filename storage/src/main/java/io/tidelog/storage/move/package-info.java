@@ -5,8 +5,9 @@
  * <p>Start reading at: {@link io.tidelog.storage.move.Relocation}, then {@link
  * io.tidelog.storage.move.LogSnapshot}.
  *
- * <p>Uses: disk, storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids,
- * storage.log, storage.loss, storage.producer, storage.segment, storage.txn, storage.view.
+ * <p>Uses: disk, storage.checkpoint, storage.config, storage.epoch, storage.filecache,
+ * storage.heal, storage.ids, storage.log, storage.loss, storage.producer, storage.segment,
+ * storage.txn, storage.view.
  *
  * <p>Threads: one for each move or snapshot.
  */

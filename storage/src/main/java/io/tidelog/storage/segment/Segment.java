@@ -73,12 +73,6 @@ public final class Segment implements TimedSegment {
       Consumer<String> repairs,
       FileCache cache) {
 
-    /** With a small cache of its own. */
-    public Setting(
-        Disk disk, Path directory, int indexIntervalBytes, long nowMs, Consumer<String> repairs) {
-      this(disk, directory, indexIntervalBytes, nowMs, repairs, FileCache.forTool());
-    }
-
     FileLocation locate(long baseOffset, String suffix) {
       return new FileLocation(disk, cache, directory, baseOffset, suffix);
     }

@@ -2,6 +2,7 @@ package io.tidelog.storage.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.store.Produced;
 import io.tidelog.testkit.SimClock;
@@ -66,11 +67,12 @@ final class FuzzedSegment {
   }
 
   static Segment.Setting setting(Disk disk, List<String> repairs) {
-    return new Segment.Setting(disk, FOLDER, INTERVAL_BYTES, 0, repairs::add);
+    return new Segment.Setting(disk, FOLDER, INTERVAL_BYTES, 0, repairs::add, FileCache.forTool());
   }
 
   /** All bytes of one of the segment's files. */
   byte[] bytes(String suffix) throws IOException {
-    return new io.tidelog.storage.store.Damage(copy()).bytes(SegmentFiles.path(FOLDER, BASE, suffix));
+    return new io.tidelog.storage.store.Damage(copy())
+        .bytes(SegmentFiles.path(FOLDER, BASE, suffix));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.scan.WalkWindow;
 import io.tidelog.storage.store.Lab;
 import io.tidelog.testkit.SimClock;
@@ -34,7 +35,10 @@ class SearchWhileAppendingTest {
     SimDisk disk = new SimDisk(1);
     disk.createDirectories(FOLDER);
     Segment segment =
-        Segment.create(new Segment.Setting(disk, FOLDER, 0, SimClock.START_MS, repairs::add), 0);
+        Segment.create(
+            new Segment.Setting(
+                disk, FOLDER, 0, SimClock.START_MS, repairs::add, FileCache.forTool()),
+            0);
     CompletableFuture<Void> searches = CompletableFuture.runAsync(() -> searchTheEnd(segment));
     try {
       ByteBuffer bytes = Lab.batch(Compression.NONE, SimClock.START_MS, "v");

@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
 import io.tidelog.storage.checkpoint.SideFile;
+import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.recovery.PartitionDirectory;
@@ -36,7 +37,8 @@ record Target(
   }
 
   Segment.Setting setting() {
-    return new Segment.Setting(disk, folder, indexIntervalBytes, 0, sentence -> {});
+    return new Segment.Setting(
+        disk, folder, indexIntervalBytes, 0, sentence -> {}, FileCache.forTool());
   }
 
   /** Code that uses the open segments. */
