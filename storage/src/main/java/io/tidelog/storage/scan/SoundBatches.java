@@ -67,12 +67,6 @@ public final class SoundBatches {
     return found;
   }
 
-  /** Like {@link #after}, but also stops at a valid message in format 0 or 1. */
-  public static int afterOrLegacy(DiskFile log, LogPart part) throws IOException {
-    return LegacyBatch.after(
-        log, new LogPart(part.from(), after(log, part), part.firstOffset(), part.endOffset()));
-  }
-
   /**
    * Where the first batch of a range ends: where its CRC matches, or else at its declared end if a
    * header, zeros or the end of the range are there. A batch that was torn ends with the range.

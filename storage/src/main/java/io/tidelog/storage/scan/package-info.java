@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.storage.scan.BatchWalk}, which steps from header to
  * header, then {@link io.tidelog.storage.scan.SoundWalk}, which checks the batches and skips
- * corruption.
+ * corruption. {@link io.tidelog.storage.scan.SegmentBytes} classifies every byte for the tools.
  *
  * <p>Uses: disk, record.
  *

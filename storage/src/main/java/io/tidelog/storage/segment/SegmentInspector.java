@@ -8,7 +8,7 @@ import io.tidelog.storage.scan.CorruptLogException;
 import io.tidelog.storage.scan.DamagedStretch;
 import io.tidelog.storage.scan.LegacyBatch;
 import io.tidelog.storage.scan.LogPart;
-import io.tidelog.storage.scan.SoundBatches;
+import io.tidelog.storage.scan.SegmentBytes;
 import io.tidelog.storage.scan.SoundWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -209,20 +209,26 @@ public final class SegmentInspector {
   }
 
   private Item read(int position) throws IOException {
-    if (isWholeBatchAt(position)) {
-      ByteBuffer copy = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-      copy.put(0, walk.batch().buffer(), walk.batch().position(), RecordBatch.HEADER_BYTES);
-      RecordBatch header = RecordBatch.at(copy, 0);
-      String disorder = disorder(position, header);
-      return disorder == null
-          ? new Item(Kind.BATCH, position, header.sizeBytes(), header, header.lastOffset(), null)
-          : new Item(Kind.CORRUPT, position, header.sizeBytes(), null, -1, disorder);
-    }
-    String problem = walk.defect().toString();
-    LegacyBatch old = LegacyBatch.at(file, position, whole.to());
-    return old == null
-        ? new Item(Kind.CORRUPT, position, corruptEnd(position) - position, null, -1, problem)
-        : new Item(Kind.LEGACY, position, old.sizeBytes(), null, old.offset(), null);
+    SegmentBytes found =
+        SegmentBytes.classify(file, walk, whole.rest(position, expected), MAX_CORRUPT_BYTES);
+    int sizeBytes = walk.end() - position;
+    return switch (found) {
+      case SegmentBytes.Batch() -> batchIfInOrder(position);
+      case SegmentBytes.Legacy(var message) ->
+          new Item(Kind.LEGACY, position, sizeBytes, null, message.offset(), null);
+      case SegmentBytes.Corrupt(var defect) ->
+          new Item(Kind.CORRUPT, position, sizeBytes, null, -1, defect.toString());
+    };
+  }
+
+  private Item batchIfInOrder(int position) throws IOException {
+    ByteBuffer copy = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+    copy.put(0, walk.batch().buffer(), walk.batch().position(), RecordBatch.HEADER_BYTES);
+    RecordBatch header = RecordBatch.at(copy, 0);
+    String disorder = disorder(position, header);
+    return disorder == null
+        ? new Item(Kind.BATCH, position, header.sizeBytes(), header, header.lastOffset(), null)
+        : new Item(Kind.CORRUPT, position, header.sizeBytes(), null, -1, disorder);
   }
 
   /** The CRC does not cover the base offset. Returns null if it fits the neighbouring batches. */
@@ -238,11 +244,5 @@ public final class SegmentInspector {
                 rest, SoundWalk.Trust.NONE, range -> finding[0] = range.finding()))
         .next();
     return finding[0];
-  }
-
-  private int corruptEnd(int position) throws IOException {
-    int limit = (int) Math.min(whole.to(), (long) position + MAX_CORRUPT_BYTES);
-    return SoundBatches.afterOrLegacy(
-        file, new LogPart(position, limit, expected, whole.endOffset()));
   }
 }

@@ -2,8 +2,8 @@ package io.tidelog.storage.tools.verify;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
-import io.tidelog.storage.tools.verify.BatchScan.OffsetLimits;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -182,7 +182,7 @@ final class IndexChecks implements AutoCloseable {
    * @param missing offsets that may be missing at its end
    * @return one more than the last of those offsets that a trusted index lists
    */
-  OptionalLong end(int logBytes, OffsetLimits missing) {
+  OptionalLong end(int logBytes, OffsetRange missing) {
     if (isLegacy) {
       return OptionalLong.empty();
     }
@@ -196,7 +196,7 @@ final class IndexChecks implements AutoCloseable {
       }
     }
     if (times != null && !growsMeanwhile) {
-      times.end(missing.first());
+      times.end(missing.start());
     }
     requireComplete();
     if (trust == Trust.REBUILT) {

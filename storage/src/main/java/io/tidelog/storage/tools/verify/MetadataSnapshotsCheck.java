@@ -3,7 +3,9 @@ package io.tidelog.storage.tools.verify;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.ids.TopicPartition;
-import io.tidelog.storage.tools.verify.BatchScan.OffsetLimits;
+import io.tidelog.storage.scan.BatchWalk;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.scan.SegmentBytes;
 import io.tidelog.storage.tools.verify.VerifyOptions.Depth;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,24 +56,32 @@ final class MetadataSnapshotsCheck {
     int most = (int) Math.min(sizeBytes, Integer.MAX_VALUE);
     try (DiskFile file = context.disk().openReadOnly(path);
         RecordsCheck records = new RecordsCheck(path, findings, contents())) {
-      BatchScan scan = new BatchScan(file, most, new OffsetLimits(0, Long.MAX_VALUE));
+      BatchWalk walk = BatchWalk.scan(file, 0, most);
       HeaderCheck headers = new HeaderCheck(path, findings);
       long next = 0;
       boolean isFooter = false;
-      for (BatchScan.Step step = scan.next(0); step != BatchScan.Step.END; step = scan.next(next)) {
-        if (step == BatchScan.Step.BATCH) {
-          RecordBatch batch = scan.batch();
-          headers.check(batch, scan.position());
-          compare(path, scan.position(), "base offset", batch.baseOffset(), next);
-          compare(path, scan.position(), "leader epoch", batch.leaderEpoch(), epoch);
-          isFooter = batch.isControl() && next > 0;
-          next += batch.lastOffsetDelta() + 1L;
-          if (isDeep()) {
-            records.check(scan.whole(), scan.position());
+      while (walk.end() < most) {
+        int at = walk.end();
+        LogPart rest = new LogPart(at, most, Math.max(next, 0), LogPart.OPEN);
+        isFooter = false;
+        switch (SegmentBytes.classify(file, walk, rest, Integer.MAX_VALUE)) {
+          case SegmentBytes.Batch() -> {
+            RecordBatch batch = walk.batch();
+            headers.check(batch, at);
+            compare(path, at, "base offset", batch.baseOffset(), next);
+            compare(path, at, "leader epoch", batch.leaderEpoch(), epoch);
+            isFooter = batch.isControl() && next > 0;
+            next += batch.lastOffsetDelta() + 1L;
+            if (isDeep()) {
+              records.check(walk.wholeBatch(), at);
+            }
           }
-        } else {
-          isFooter = false;
-          next = tellDamage(path, scan, step, next);
+          case SegmentBytes.Legacy _ -> tell(path, at, "message format 0 or 1", "format 2");
+          case SegmentBytes.Corrupt(var defect) -> {
+            Stretch damage = Stretch.of(file, rest, walk.end(), defect);
+            tell(path, at, damage.found(), damage.expected());
+            next = damage.isTail() ? next : damage.nextOffset();
+          }
         }
       }
       if (!isFooter) {
@@ -88,17 +98,6 @@ final class MetadataSnapshotsCheck {
     return isDeep()
         ? context.options().records().of(TopicPartition.METADATA.topic())
         : Optional.empty();
-  }
-
-  /** Reports the corruption and returns the offset at which the snapshot continues. */
-  private long tellDamage(Path path, BatchScan scan, BatchScan.Step step, long next) {
-    if (step == BatchScan.Step.OLD_BATCH) {
-      tell(path, scan.position(), "message format 0 or 1", "format 2");
-      return next;
-    }
-    Stretch damage = scan.damage();
-    tell(path, damage.position(), damage.found(), damage.expected());
-    return damage.isTail() ? next : damage.nextOffset();
   }
 
   private void compare(Path path, int position, String what, long found, long expected) {

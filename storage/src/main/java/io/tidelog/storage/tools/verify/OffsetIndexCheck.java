@@ -1,6 +1,6 @@
 package io.tidelog.storage.tools.verify;
 
-import io.tidelog.storage.tools.verify.BatchScan.OffsetLimits;
+import io.tidelog.storage.ids.OffsetRange;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -131,7 +131,7 @@ final class OffsetIndexCheck {
    * @param missing offsets that may be missing at the log's end
    * @return one more than the last of those offsets that an entry holds
    */
-  OptionalLong end(int logBytes, OffsetLimits missing) throws IOException {
+  OptionalLong end(int logBytes, OffsetRange missing) throws IOException {
     rejectLater();
     OptionalLong named = OptionalLong.empty();
     if (entries.hasEntry()) {
@@ -139,7 +139,9 @@ final class OffsetIndexCheck {
           "position " + entries.logPosition(),
           "a position within the segment's %d bytes".formatted(logBytes));
     }
-    while (entries.hasEntry() && missing.contains(entries.offset())) {
+    while (entries.hasEntry()
+        && entries.offset() >= missing.start()
+        && entries.offset() < missing.end()) {
       named = OptionalLong.of(entries.offset() + 1);
       entries.advance();
     }

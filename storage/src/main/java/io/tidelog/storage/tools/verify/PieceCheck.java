@@ -1,6 +1,7 @@
 package io.tidelog.storage.tools.verify;
 
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.scan.BatchWalk;
 import io.tidelog.storage.tools.verify.SegmentFacts.Traits;
 import io.tidelog.storage.tools.verify.VerifyOptions.Depth;
 import java.io.IOException;
@@ -14,7 +15,7 @@ final class PieceCheck {
   /** A piece of very small batches ends after this many. */
   private static final int MOST_BATCHES = 1 << 16;
 
-  private final BatchScan scan;
+  private final BatchWalk walk;
   private final boolean isDeep;
   private final FindingList findings = new FindingList();
   private final List<BatchFacts> batches = new ArrayList<>();
@@ -23,8 +24,8 @@ final class PieceCheck {
   private final Optional<RecordCheck> contents;
   private boolean hasProducers;
 
-  PieceCheck(PartitionContext context, Path log, BatchScan scan) {
-    this.scan = scan;
+  PieceCheck(PartitionContext context, Path log, BatchWalk walk) {
+    this.walk = walk;
     this.log = log;
     this.isDeep = context.options().depth() == Depth.DEEP;
     this.headers = new HeaderCheck(log, findings);
@@ -38,17 +39,17 @@ final class PieceCheck {
    * @param from where a batch should start
    */
   PieceFacts run(int from, int to) throws IOException {
-    scan.seek(from);
+    walk.seek(from);
     try (RecordsCheck records = new RecordsCheck(log, findings, contents)) {
       boolean isBatch = true;
-      while (scan.end() < to && batches.size() < MOST_BATCHES && isBatch) {
-        isBatch = scan.nextBatch();
+      while (walk.end() < to && batches.size() < MOST_BATCHES && isBatch) {
+        isBatch = walk.nextValid();
         if (isBatch) {
           check(records);
         }
       }
       return new PieceFacts(
-          scan.end(),
+          walk.end(),
           !isBatch,
           batches,
           new Traits(headers.isCompacted(), hasProducers),
@@ -58,12 +59,12 @@ final class PieceCheck {
   }
 
   private void check(RecordsCheck records) throws IOException {
-    RecordBatch batch = scan.batch();
+    RecordBatch batch = walk.batch();
     hasProducers |= batch.hasProducerId();
-    headers.check(batch, scan.position());
-    batches.add(BatchFacts.of(batch, scan.position()));
+    headers.check(batch, walk.position());
+    batches.add(BatchFacts.of(batch, walk.position()));
     if (isDeep) {
-      records.check(scan.whole(), scan.position());
+      records.check(walk.wholeBatch(), walk.position());
     }
   }
 }

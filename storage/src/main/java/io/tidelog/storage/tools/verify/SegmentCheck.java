@@ -2,11 +2,15 @@ package io.tidelog.storage.tools.verify;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.scan.BaseOffsetRule;
+import io.tidelog.storage.scan.BatchWalk;
+import io.tidelog.storage.scan.LegacyBatch;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.scan.SegmentBytes;
 import io.tidelog.storage.scan.TruncatedFileException;
 import io.tidelog.storage.segment.OffsetWitness;
-import io.tidelog.storage.tools.verify.BatchScan.OffsetLimits;
 import io.tidelog.storage.tools.verify.IndexChecks.Trust;
 import io.tidelog.storage.tools.verify.PartitionContext.Compaction;
 import io.tidelog.storage.tools.verify.SegmentFacts.EpochStart;
@@ -112,9 +116,9 @@ final class SegmentCheck {
   }
 
   /** The offsets that are missing at the segment's end, unless compaction removed them. */
-  private OffsetLimits missingAtEnd() {
+  private OffsetRange missingAtEnd() {
     long end = order.nextOffset();
-    return new OffsetLimits(end, nextBase.orElse(end));
+    return new OffsetRange(end, Math.max(end, nextBase.orElse(end)));
   }
 
   private Finding tooLarge(long logBytes) {
@@ -144,10 +148,6 @@ final class SegmentCheck {
     }
   }
 
-  private OffsetLimits limits() {
-    return new OffsetLimits(baseOffset, nextBase.orElse(BaseOffsetRule.limit(baseOffset)));
-  }
-
   /** Indexes that the next startup rebuilds cannot overrule a batch header. */
   private OffsetWitness witness() {
     return trust() == Trust.REBUILT
@@ -166,16 +166,16 @@ final class SegmentCheck {
 
   /** Checks piece by piece. Bytes between batches are handled here, as they depend on the order. */
   private void scan(DiskFile file, int logBytes) throws IOException {
-    BatchScan scan = new BatchScan(file, logBytes, limits());
-    Queue<BatchScan> idle = new ConcurrentLinkedQueue<>();
+    BatchWalk walk = BatchWalk.scan(file, 0, logBytes);
+    Queue<BatchWalk> idle = new ConcurrentLinkedQueue<>();
     Pieces pieces =
         new Pieces(
             threads,
             Pieces.starts(context, baseOffset, logBytes),
             logBytes,
             (from, to) -> {
-              BatchScan free = idle.poll();
-              BatchScan own = free == null ? new BatchScan(file, logBytes, limits()) : free;
+              BatchWalk free = idle.poll();
+              BatchWalk own = free == null ? BatchWalk.scan(file, 0, logBytes) : free;
               PieceFacts facts = new PieceCheck(context, log, own).run(from, to);
               idle.add(own);
               return facts;
@@ -186,11 +186,11 @@ final class SegmentCheck {
       PieceFacts piece =
           ahead.isPresent()
               ? ahead.get()
-              : new PieceCheck(context, log, scan).run(scanned, pieces.endFrom(scanned));
+              : new PieceCheck(context, log, walk).run(scanned, pieces.endFrom(scanned));
       take(piece);
-      if (piece.isStopped() || piece.end() >= logBytes) {
-        scan.seek(piece.end());
-        isAtEnd = stepOver(scan);
+      isAtEnd = piece.end() >= logBytes;
+      if (piece.isStopped() && !isAtEnd) {
+        stepOver(file, walk, logBytes);
       }
     }
   }
@@ -206,24 +206,21 @@ final class SegmentCheck {
     goOnAt(piece.end());
   }
 
-  /**
-   * Skips bytes that are not a valid batch.
-   *
-   * @return whether the segment has ended
-   */
-  private boolean stepOver(BatchScan scan) throws IOException {
-    switch (scan.next(order.nextOffset())) {
-      case BATCH -> {
-        return false; // A broker has written it meanwhile.
+  /** Skips bytes that are not a valid batch. */
+  private void stepOver(DiskFile file, BatchWalk walk, int logBytes) throws IOException {
+    long firstOffset = Math.max(order.nextOffset(), baseOffset);
+    LogPart rest =
+        new LogPart(
+            scanned, logBytes, firstOffset, nextBase.orElse(BaseOffsetRule.limit(baseOffset)));
+    switch (SegmentBytes.classify(file, walk, rest, Integer.MAX_VALUE)) {
+      case SegmentBytes.Batch() -> {
+        return; // A broker has written it meanwhile.
       }
-      case OLD_BATCH -> addOld(scan);
-      case DAMAGE -> addDamage(scan.damage());
-      case END -> {
-        return true;
-      }
+      case SegmentBytes.Legacy(var message) -> addOld(message);
+      case SegmentBytes.Corrupt(var defect) ->
+          addDamage(Stretch.of(file, rest, walk.end(), defect));
     }
-    goOnAt(scan.end());
-    return false;
+    goOnAt(walk.end());
   }
 
   private void goOnAt(int position) {
@@ -243,7 +240,7 @@ final class SegmentCheck {
     }
   }
 
-  private void addOld(BatchScan scan) throws IOException {
+  private void addOld(LegacyBatch message) throws IOException {
     if (!hasOldBatches) {
       hasOldBatches = true;
       indexes.skipLegacySegment();
@@ -251,11 +248,11 @@ final class SegmentCheck {
           Finding.of(
               FindingKind.OLD_FORMAT,
               log,
-              scan.position(),
-              "message format " + scan.legacyBatch().magic(),
+              scanned,
+              "message format " + message.magic(),
               "format " + RecordBatch.MAGIC));
     }
-    order.skipTo(scan.legacyBatch().offset() + 1);
+    order.skipTo(message.offset() + 1);
   }
 
   private void addDamage(Stretch stretch) throws IOException {
