@@ -12,7 +12,6 @@ import io.tidelog.storage.readonly.Outcomes;
 import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.tools.explain.OffsetExplanation;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -46,7 +45,7 @@ record OfflineRecords(Map<Long, Seen> read, Map<Long, Seen> explained) {
         ReadOnlyPartition.list(disk, data.resolve(name.folderName()), name);
     if (partition.isPresent()) {
       records.readAll(partition.get());
-      PartitionOnDisk log = PartitionOnDisk.find(disk, data, name);
+      ReadOnlyPartition log = ReadOnlyPartition.find(disk, data, name);
       for (long offset : records.read.keySet()) {
         records.explain(OffsetExplanation.of(log, offset));
       }

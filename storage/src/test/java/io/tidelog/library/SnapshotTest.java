@@ -8,8 +8,8 @@ import io.tidelog.disk.Disk;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.SnapshotMarker;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.store.Lab;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import io.tidelog.storage.tools.repair.Repair;
 import io.tidelog.storage.tools.verify.Severity;
 import io.tidelog.storage.tools.verify.Verifier;
@@ -95,7 +95,7 @@ class SnapshotTest {
     assertThat(plan.beyond())
         .extracting(finding -> finding.kind().code())
         .containsExactly("snapshot-unfinished");
-    assertThatThrownBy(() -> PartitionOnDisk.find(disk, COPY, new TopicPartition("log", 0)))
+    assertThatThrownBy(() -> ReadOnlyPartition.find(disk, COPY, new TopicPartition("log", 0)))
         .hasMessageContaining("unfinished snapshot");
   }
 

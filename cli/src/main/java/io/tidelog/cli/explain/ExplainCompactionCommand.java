@@ -10,11 +10,11 @@ import io.tidelog.cli.terminal.Table;
 import io.tidelog.disk.Disk;
 import io.tidelog.storage.compaction.CompactionPlan;
 import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.scan.DamagedStretch;
 import io.tidelog.storage.tools.explain.CompactionExplanation;
 import io.tidelog.storage.tools.explain.CompactionExplanation.Answer;
 import io.tidelog.storage.tools.explain.CompactionExplanation.OfSegment;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
@@ -61,7 +61,7 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
   }
 
   private int explain() throws IOException {
-    PartitionOnDisk log = where.files(disk);
+    ReadOnlyPartition log = where.files(disk);
     SettingOptions.Known known = settingOptions.of(where, disk);
     long nowMs = clock.millis();
     Answer answer;
@@ -88,7 +88,7 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void print(PartitionOnDisk log, SettingOptions.Known known, Answer answer)
+  private void print(ReadOnlyPartition log, SettingOptions.Known known, Answer answer)
       throws IOException {
     PrintStream out = streams.out();
     Presentation.heading(out, log);
@@ -139,15 +139,15 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
             records));
   }
 
-  private static Row row(PartitionOnDisk log, SettingOptions.Known known, Answer answer)
+  private static Row row(ReadOnlyPartition log, SettingOptions.Known known, Answer answer)
       throws IOException {
     LogSettings settings = known.settings();
     CompactionPlan plan = answer.plan();
     Row row =
         Row.of("log")
-            .with("partition", log.partition().toString())
-            .with("startOffset", log.start())
-            .with("endOffset", log.end())
+            .with("partition", log.name().toString())
+            .with("startOffset", log.startOffset())
+            .with("endOffset", log.endOffset())
             .with("cleanup.policy", settings.values().get("cleanup.policy"))
             .with("defaultsAssumed", known.areAssumed())
             .with("verdict", lower(plan.verdict()))

@@ -9,11 +9,12 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.ids.TopicPartition;
-import io.tidelog.storage.tools.explain.OpenTransactions;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
+import io.tidelog.storage.readonly.Lookup;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,29 +110,31 @@ public final class ExplainLsoCommand implements Callable<Integer> {
     }
   }
 
-  private static void explain(PartitionOnDisk log, Rows rows) throws IOException {
-    List<OpenTransactions.Open> open = OpenTransactions.of(log);
-    long stable =
-        open.stream().mapToLong(OpenTransactions.Open::firstOffset).findFirst().orElse(log.end());
-    rows.row(logRow(log.partition(), stable, log.end()));
-    for (OpenTransactions.Open transaction : open) {
+  private static void explain(ReadOnlyPartition log, Rows rows) throws IOException {
+    long stable = log.endOffset();
+    List<Row> open = new ArrayList<>();
+    for (var producer : log.openTransactions()) {
+      long first = producer.transactionStart().getAsLong();
+      stable = open.isEmpty() ? first : stable;
       Row row =
           Row.of("open")
-              .with("producerId", transaction.producerId())
-              .with("producerEpoch", transaction.epoch())
-              .with("firstOffset", transaction.firstOffset());
-      if (transaction.sinceMs() >= 0) {
-        row.with("since", Instant.ofEpochMilli(transaction.sinceMs()));
-      }
-      rows.row(
-          row.with("lastTimestamp", Instant.ofEpochMilli(transaction.lastMs()))
-              .with("coordinatorEpoch", transaction.coordinatorEpoch())
+              .with("producerId", producer.producerId())
+              .with("producerEpoch", producer.epoch())
+              .with("firstOffset", first);
+      Lookup.headerAt(log, first)
+          .filter(batch -> batch.baseTimestamp() >= 0)
+          .ifPresent(batch -> row.with("since", Instant.ofEpochMilli(batch.baseTimestamp())));
+      open.add(
+          row.with("lastTimestamp", Instant.ofEpochMilli(producer.lastTimestampMs()))
+              .with("coordinatorEpoch", producer.coordinatorEpoch())
               .with(
                   "toEnd",
                   "While a broker runs, the producer ends it, or the coordinator aborts it after"
                       + " transaction.timeout.ms. If it hangs, run: "
-                      + abort("HOST:PORT", log.partition(), transaction.firstOffset())));
+                      + abort("HOST:PORT", log.name(), first)));
     }
+    rows.row(logRow(log.name(), stable, log.endOffset()));
+    open.forEach(rows::row);
   }
 
   private static Row logRow(TopicPartition partition, long stable, long end) {

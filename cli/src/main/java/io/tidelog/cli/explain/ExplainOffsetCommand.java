@@ -14,12 +14,11 @@ import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.readonly.Lookup;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.scan.LogPart;
 import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.tools.explain.OffsetExplanation;
 import io.tidelog.storage.tools.explain.OffsetExplanation.Place;
-import io.tidelog.storage.tools.explain.OffsetLookup;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import io.tidelog.storage.tools.explain.RecordedLoss;
 import io.tidelog.storage.tools.verify.TieredLogs;
 import io.tidelog.storage.tools.verify.TopicCatalog;
@@ -86,8 +85,8 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   private int explain(StartingPoint point) throws IOException {
-    PartitionOnDisk local = where.files(disk);
-    long localStart = local.segments().get(0).baseOffset();
+    ReadOnlyPartition local = where.files(disk);
+    long localStart = local.files().logs().first();
     boolean isOffset = point.kind() == StartingPoint.Kind.OFFSET;
     boolean isLocal =
         point.kind() == StartingPoint.Kind.END || localStart <= (isOffset ? point.number() : 0);
@@ -97,40 +96,41 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     if (!remote.isGiven() && isOffset) {
       throw CommandException.usage(
           "offset %d is before the first local segment of the tiered partition %s; pass --remote or --config to read the remote store"
-              .formatted(point.number(), local.partition()));
+              .formatted(point.number(), local.name()));
     } else if (!remote.isGiven()) {
       return explain(
           local,
           point,
           " Only the local segments were searched; pass --remote or --config to read the remote store.");
     }
-    Path data = local.directory().toAbsolutePath().getParent();
+    Path data = local.files().folder().toAbsolutePath().getParent();
     try (RemoteTier tier = remote.open(disk, List.of(data))) {
-      Disk both = tier.withRemoteSegments(local.directory());
-      return explain(PartitionOnDisk.find(both, data, local.partition()), point, "");
+      Disk both = tier.withRemoteSegments(local.files().folder());
+      return explain(ReadOnlyPartition.find(both, data, local.name()), point, "");
     }
   }
 
-  private boolean isTiered(PartitionOnDisk log) {
+  private boolean isTiered(ReadOnlyPartition log) {
     Optional<TopicCatalog> topics;
     try {
       topics =
-          SavedConfigs.read(disk, log.directory().toAbsolutePath().getParent())
+          SavedConfigs.read(disk, log.files().folder().toAbsolutePath().getParent())
               .map(SavedConfigs::catalog);
     } catch (IOException unreadableMetadata) {
       topics = Optional.empty();
     }
-    return TieredLogs.isTiered(disk, log.directory(), log.partition().topic(), topics);
+    return TieredLogs.isTiered(disk, log.files().folder(), log.name().topic(), topics);
   }
 
-  private int explain(PartitionOnDisk log, StartingPoint point, String caveat) throws IOException {
-    Lookup search = Lookup.in(log.reader());
+  private int explain(ReadOnlyPartition log, StartingPoint point, String caveat)
+      throws IOException {
+    Lookup search = Lookup.in(log);
     boolean isTime = point.kind() == StartingPoint.Kind.TIME;
     long offset =
         switch (point.kind()) {
-          case BEGINNING -> log.start();
+          case BEGINNING -> log.startOffset();
           case OFFSET -> point.number();
-          case END, TIME -> log.end();
+          case END, TIME -> log.endOffset();
         };
     Lookup.Trace trace = isTime ? search.ofTime(point.number()) : search.ofOffset(offset);
     if (isTime) {
@@ -162,9 +162,9 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
           Row.of("offset")
               .with("offset", offset)
               .with("is", found.place().name().toLowerCase(Locale.ROOT))
-              .with("startOffset", log.start())
+              .with("startOffset", log.startOffset())
               .with("lastStableOffset", found.stable())
-              .with("endOffset", log.end());
+              .with("endOffset", log.endOffset());
       if (isTime) {
         row.with("time", Instant.ofEpochMilli(point.number()));
       }
@@ -175,7 +175,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
       found.leaderEpoch().ifPresent(epoch -> row.with("leaderEpoch", epoch));
       loss.ifPresent(known -> row.with("lost", true).with("lostAt", known.time()));
       rows.row(row.with("givenUp", isGivenUp(found)).with("why", why));
-      found.lookup().ifPresent(lookup -> showLookup(found, lookup, rows));
+      found.steps().ifPresent(steps -> showLookup(found, steps, rows));
       found.record().ifPresent(record -> rows.row(recordRow(record)));
       trace.steps().ifPresent(steps -> SearchSteps.show(rows, steps));
     }
@@ -183,10 +183,10 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   /** The steps of a search pass a corrupt range, but the record may be in it. */
-  private static Optional<String> unreadBySearch(PartitionOnDisk log, long timestampMs)
+  private static Optional<String> unreadBySearch(ReadOnlyPartition log, long timestampMs)
       throws IOException {
     try {
-      log.reader().batchAtOrAfter(timestampMs, log.start());
+      log.batchAtOrAfter(timestampMs, log.startOffset());
       return Optional.empty();
     } catch (LostOffsetsException lost) {
       LogPart part = lost.stretch().part();
@@ -228,12 +228,12 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   private boolean isRemote(OffsetExplanation found) {
-    return found.log().filter(file -> !disk.exists(file)).isPresent();
+    return found.segment().filter(segment -> !disk.exists(segment.file())).isPresent();
   }
 
   private static boolean isGivenUp(OffsetExplanation found) {
     return found.place() == Place.REMOVED_FROM_BATCH
-        && found.lookup().flatMap(OffsetLookup::batch).filter(Filler::is).isPresent();
+        && found.batch().filter(Filler::is).isPresent();
   }
 
   private String causeOfGap() {
@@ -267,33 +267,32 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
             "read_committed consumers do not receive this record yet: it is not below the last stable offset.");
   }
 
-  private void print(PartitionOnDisk log, OffsetExplanation found, String why) throws IOException {
+  private void print(ReadOnlyPartition log, OffsetExplanation found, String why)
+      throws IOException {
     PrintStream out = streams.out();
     long offset = found.offset();
     Presentation.heading(out, log);
     Paragraph.print(out, "Offset " + offset + ". " + why);
-    if (found.lookup().isEmpty()) {
+    if (found.steps().isEmpty()) {
       return;
     }
-    OffsetLookup lookup = found.lookup().get();
+    Lookup.Steps steps = found.steps().get();
     out.println();
     Presentation.labelled(
         out,
         "Segment",
-        found.log().orElseThrow() + (isRemote(found) ? " (in the remote store)" : ""));
+        found.segment().orElseThrow().file() + (isRemote(found) ? " (in the remote store)" : ""));
     Presentation.labelled(
         out,
         "Lookup",
         "%s; scanned %d bytes from byte %d"
             .formatted(
-                lookup.entry() < 0 ? "no index entry" : "index entry " + lookup.entry(),
-                lookup.scannedBytes(),
-                lookup.from()));
-    lookup
-        .indexDamage()
-        .ifPresent(e -> Presentation.labelled(out, "Invalid index", e.getMessage()));
-    if (lookup.batch().isPresent()) {
-      RecordBatch batch = lookup.batch().get();
+                steps.usedEntry() < 0 ? "no index entry" : "index entry " + steps.usedEntry(),
+                found.position() - steps.from(),
+                steps.from()));
+    found.indexProblem().ifPresent(problem -> Presentation.labelled(out, "Invalid index", problem));
+    if (found.batch().isPresent()) {
+      RecordBatch batch = found.batch().get();
       Presentation.labelled(
           out,
           batch.baseOffset() > offset ? "Next batch" : "Batch",
@@ -302,7 +301,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
                   batch.baseOffset(),
                   batch.lastOffset(),
                   batch.sizeBytes(),
-                  lookup.position(),
+                  found.position(),
                   batch.leaderEpoch()));
       if (batch.hasProducerId()) {
         Presentation.labelled(
@@ -323,15 +322,15 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     }
   }
 
-  private static void showLookup(OffsetExplanation found, OffsetLookup lookup, Rows rows) {
-    Row row = Row.under("lookup").with("file", found.log().orElseThrow().toString());
-    if (lookup.entry() >= 0) {
-      row.with("indexEntry", lookup.entry());
+  private static void showLookup(OffsetExplanation found, Lookup.Steps steps, Rows rows) {
+    Row row = Row.under("lookup").with("file", found.segment().orElseThrow().file().toString());
+    if (steps.usedEntry() >= 0) {
+      row.with("indexEntry", steps.usedEntry());
     }
-    row.with("scanFrom", lookup.from()).with("scannedBytes", lookup.scannedBytes());
-    lookup.indexDamage().ifPresent(damage -> row.with("indexUnusable", damage.getMessage()));
+    row.with("scanFrom", steps.from()).with("scannedBytes", found.position() - steps.from());
+    found.indexProblem().ifPresent(problem -> row.with("indexUnusable", problem));
     rows.row(row);
-    lookup.batch().ifPresent(batch -> rows.row(batchRow(lookup.position(), batch)));
+    found.batch().ifPresent(batch -> rows.row(batchRow(found.position(), batch)));
   }
 
   private static Row batchRow(int position, RecordBatch batch) {

@@ -9,8 +9,8 @@ import io.tidelog.cli.terminal.Table;
 import io.tidelog.config.TierPolicy;
 import io.tidelog.disk.Disk;
 import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.retention.Verdict;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import io.tidelog.storage.tools.explain.RetentionExplanation;
 import io.tidelog.storage.tools.explain.RetentionExplanation.Answer;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
   }
 
   private int explain() throws IOException {
-    PartitionOnDisk log = where.files(disk);
+    ReadOnlyPartition log = where.files(disk);
     SettingOptions.Known known = settingOptions.of(where, disk);
     LogSettings settings = known.settings();
     long nowMs = clock.millis();
@@ -75,9 +75,9 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
     Rows rows = presentation.rows(streams);
     rows.row(
         Row.of("log")
-            .with("partition", log.partition().toString())
-            .with("startOffset", log.start())
-            .with("endOffset", log.end())
+            .with("partition", log.name().toString())
+            .with("startOffset", log.startOffset())
+            .with("endOffset", log.endOffset())
             .with("cleanup.policy", settings.values().get("cleanup.policy"))
             .with("retention.ms", settings.retentionMs())
             .with("retention.bytes", settings.retentionBytes())
@@ -99,7 +99,7 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
 
   /** The local segments of a tiered log follow the same rules, with the local limits. */
   private static List<Answer> localAnswers(
-      PartitionOnDisk log, LogSettings settings, TierPolicy tiering, long nowMs)
+      ReadOnlyPartition log, LogSettings settings, TierPolicy tiering, long nowMs)
       throws IOException {
     Map<String, String> local = new TreeMap<>(settings.values());
     local.put("cleanup.policy", "delete");
@@ -116,7 +116,7 @@ public final class ExplainRetentionCommand implements Callable<Integer> {
   }
 
   private void print(
-      PartitionOnDisk log, SettingOptions.Known known, List<Answer> answers, long nowMs)
+      ReadOnlyPartition log, SettingOptions.Known known, List<Answer> answers, long nowMs)
       throws IOException {
     PrintStream out = streams.out();
     LogSettings settings = known.settings();

@@ -6,7 +6,7 @@ import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
@@ -25,10 +25,10 @@ final class Presentation {
   }
 
   /** Prints the first line of an explanation. */
-  static void heading(PrintStream out, PartitionOnDisk log) throws IOException {
+  static void heading(PrintStream out, ReadOnlyPartition log) throws IOException {
     out.println(
         "%s: log start offset %d, log end offset %d"
-            .formatted(log.partition(), log.start(), log.end()));
+            .formatted(log.name(), log.startOffset(), log.endOffset()));
   }
 
   /** Prints a value after its label, aligned with the other labelled lines. */

@@ -8,7 +8,7 @@ import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
 import io.tidelog.storage.ids.TopicPartition;
-import io.tidelog.storage.tools.explain.PartitionOnDisk;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -82,14 +82,14 @@ final class Where {
    *
    * @throws CommandException if they are not there, or not on this machine
    */
-  PartitionOnDisk files(Disk disk) throws IOException {
+  ReadOnlyPartition files(Disk disk) throws IOException {
     return files(disk, partition());
   }
 
-  PartitionOnDisk files(Disk disk, TopicPartition partition) throws IOException {
+  ReadOnlyPartition files(Disk disk, TopicPartition partition) throws IOException {
     Path directory = isDirectory() ? dataDirectory : directoryOfBroker(disk, partition);
     try {
-      return PartitionOnDisk.find(disk, directory, partition);
+      return ReadOnlyPartition.find(disk, directory, partition);
     } catch (NoSuchFileException missing) {
       throw CommandException.unreachable(
           missing.getFile()

@@ -93,8 +93,14 @@ public final class Lookup {
    */
   public record Found(Item item, long offset, Optional<DamagedStretch> lost) {}
 
-  public record Trace(
-      Result result, String message, Optional<Steps> steps, Optional<Found> found) {}
+  public record Trace(Result result, String message, Optional<Steps> steps, Optional<Found> found) {
+    /** The valid batch or old message at which the scan has ended. */
+    public Optional<Item> reached() {
+      return found
+          .map(_ -> steps.orElseThrow().scanned().getLast())
+          .filter(item -> item.kind() != Kind.CORRUPT);
+    }
+  }
 
   private final List<? extends SearchedSegment> segments;
   private final long start;
@@ -116,6 +122,15 @@ public final class Lookup {
   public static Lookup in(ReadOnlyPartition partition) {
     return new Lookup(
         partition.segments(), partition.startOffset(), partition.endOffset(), Limits.NONE);
+  }
+
+  /** The header of the batch at or after an offset in its segment, even below the log start. */
+  public static Optional<RecordBatch> headerAt(ReadOnlyPartition partition, long offset)
+      throws IOException {
+    ListedSegment segment = partition.segmentOf(offset);
+    long bounded = Math.min(Math.max(offset, segment.baseOffset()), LogPart.OPEN - 1);
+    Lookup lookup = new Lookup(List.of(segment), bounded, LogPart.OPEN, Limits.NONE);
+    return lookup.ofOffset(bounded).reached().map(Item::header);
   }
 
   /** Finds the batch that a fetch from an offset returns first. */

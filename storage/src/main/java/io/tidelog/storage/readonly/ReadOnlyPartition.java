@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.checkpoint.LostOffsets;
+import io.tidelog.storage.checkpoint.SnapshotMarker;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.producer.ProducerSnapshots;
@@ -148,6 +149,25 @@ public final class ReadOnlyPartition {
       throws IOException {
     Path data = directory.toAbsolutePath().getParent();
     return list(disk, directory, name, SavedOffsets.read(disk, data, (kind, why) -> {}).of(name));
+  }
+
+  /**
+   * Lists a partition of a data directory, which must not be an unfinished snapshot.
+   *
+   * @throws NoSuchFileException if it is not there, or has no {@code .log} file
+   */
+  public static ReadOnlyPartition find(Disk disk, Path dataDirectory, TopicPartition name)
+      throws IOException {
+    new SnapshotMarker(disk, dataDirectory).requireAbsent();
+    Path directory = dataDirectory.resolve(name.topic() + "-" + name.partition());
+    if (!disk.isDirectory(directory)) {
+      throw new NoSuchFileException(directory.toString(), null, "no such partition");
+    }
+    return list(disk, directory, name)
+        .filter(found -> !found.files.logs().isEmpty())
+        .orElseThrow(() ->
+            new NoSuchFileException(
+                directory.resolve("*" + SegmentFiles.LOG).toString(), null, "no segment"));
   }
 
   /** As in recovery, a {@code .swap} supplies the offsets of the old segments that are gone. */
@@ -319,7 +339,8 @@ public final class ReadOnlyPartition {
    * Where the first batch from an offset on begins that has a timestamp at or after a time; else
    * the end offset.
    *
-   * @throws io.tidelog.storage.scan.LostOffsetsException at a corrupt range that may have that batch
+   * @throws io.tidelog.storage.scan.LostOffsetsException at a corrupt range that may have that
+   *     batch
    */
   public long batchAtOrAfter(long timestampMs, long from) throws IOException {
     long[] found = {endOffset};

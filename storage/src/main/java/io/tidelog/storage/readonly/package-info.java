@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.storage.readonly.ReadOnlyPartition}, then {@link
  * io.tidelog.storage.readonly.BatchCursor}.
  *
- * <p>Uses: disk, record, record.compress, storage.ids, storage.producer, storage.recovery,
- * storage.scan, storage.segment, storage.txn, storage.view.
+ * <p>Uses: disk, record, record.compress, storage.checkpoint, storage.ids, storage.producer,
+ * storage.recovery, storage.scan, storage.segment, storage.txn, storage.view.
  *
  * <p>Threads: any thread may use a partition. A cursor belongs to one thread at a time.
  */

@@ -7,6 +7,7 @@ import io.tidelog.storage.compaction.Workspace;
 import io.tidelog.storage.config.CompactionSettings;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.readonly.Outcomes;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.scan.DamagedStretch;
 import io.tidelog.storage.text.Plural;
 import io.tidelog.storage.view.LogView;
@@ -25,7 +26,8 @@ import java.util.OptionalLong;
 public final class CompactionExplanation {
   private static final Workspace.Limits DEFAULT_CLEANER = new Workspace.Limits(128L << 20, 0.9, 0);
 
-  private final PartitionOnDisk log;
+  private final ReadOnlyPartition log;
+  private final List<SegmentOnDisk> files;
   private final LogSettings settings;
   private final long nowMs;
   private final CompactionPlan plan;
@@ -92,16 +94,21 @@ public final class CompactionExplanation {
       OptionalLong lastHorizonMs) {}
 
   private CompactionExplanation(
-      PartitionOnDisk log, LogSettings settings, CompactionPlan plan, long nowMs) {
+      ReadOnlyPartition log,
+      List<SegmentOnDisk> files,
+      LogSettings settings,
+      CompactionPlan plan,
+      long nowMs) {
     this.log = log;
+    this.files = files;
     this.settings = settings;
     this.plan = plan;
     this.nowMs = nowMs;
-    this.due = new CompactionDue(log.partition(), log.segments(), settings, plan, nowMs);
+    this.due = new CompactionDue(log.name(), files, settings, plan, nowMs);
   }
 
   /** Explains a log for a cleaner with Kafka's default dedupe buffer. */
-  public static Answer of(PartitionOnDisk log, LogSettings settings, long nowMs)
+  public static Answer of(ReadOnlyPartition log, LogSettings settings, long nowMs)
       throws IOException {
     return of(log, settings, DEFAULT_CLEANER, nowMs);
   }
@@ -112,21 +119,23 @@ public final class CompactionExplanation {
    * @param cleaner the memory of one cleaner thread, which limits how far one pass gets
    */
   public static Answer of(
-      PartitionOnDisk log, LogSettings settings, Workspace.Limits cleaner, long nowMs)
+      ReadOnlyPartition log, LogSettings settings, Workspace.Limits cleaner, long nowMs)
       throws IOException {
     Long checkpoint =
-        new OffsetCheckpoint(log.disk(), log.directory().getParent(), OffsetCheckpoint.Kind.CLEANER)
+        new OffsetCheckpoint(
+                log.files().disk(), log.files().folder().getParent(), OffsetCheckpoint.Kind.CLEANER)
             .read()
-            .get(log.partition());
-    long stable = log.reader().lastStableOffsetUpTo(log.end());
+            .get(log.name());
+    long stable = log.lastStableOffsetUpTo(log.endOffset());
+    List<SegmentOnDisk> files = SegmentOnDisk.allOf(log);
     CompactionPlan plan =
         CompactionPlan.of(
-            log.segments(),
-            new LogView.Offsets(log.start(), stable, log.end(), log.end()),
+            files,
+            new LogView.Offsets(log.startOffset(), stable, log.endOffset(), log.endOffset()),
             settings,
             checkpoint == null ? OptionalLong.empty() : OptionalLong.of(checkpoint),
             nowMs);
-    return new CompactionExplanation(log, settings, plan, nowMs).answer(cleaner);
+    return new CompactionExplanation(log, files, settings, plan, nowMs).answer(cleaner);
   }
 
   private CompactionSettings lags() {
@@ -134,17 +143,10 @@ public final class CompactionExplanation {
   }
 
   private Answer answer(Workspace.Limits cleaner) throws IOException {
-    CompactionDryRun pass = new CompactionDryRun(log.disk(), log.directory());
-    pass.run(
-        log.segments(),
-        Outcomes.allAborts(log.reader()),
-        log.start(),
-        plan,
-        settings,
-        cleaner,
-        nowMs);
+    CompactionDryRun pass = new CompactionDryRun(log.files().disk(), log.files().folder());
+    pass.run(files, Outcomes.allAborts(log), log.startOffset(), plan, settings, cleaner, nowMs);
     List<OfSegment> segments = new ArrayList<>();
-    for (int i = 0; i < log.segments().size(); i++) {
+    for (int i = 0; i < files.size(); i++) {
       segments.add(i < pass.counts().size() ? cleanable(i, pass.counts().get(i)) : uncleanable(i));
     }
     boolean isComplete = pass.nextDirtyOffset() >= plan.firstUncleanableOffset();
@@ -169,18 +171,20 @@ public final class CompactionExplanation {
   }
 
   private boolean isLegacy(DamagedStretch range) throws IOException {
-    return log.reader()
-        .segmentOf(FileKind.baseOffset(range.file()))
-        .isLegacyAt(range.part().from());
+    return log.segmentOf(FileKind.baseOffset(range.file())).isLegacyAt(range.part().from());
+  }
+
+  private long endOf(int index) {
+    return index + 1 < files.size() ? files.get(index + 1).baseOffset() : log.endOffset();
   }
 
   private OfSegment uncleanable(int index) throws IOException {
     return new OfSegment(
-        log.segments().get(index),
-        log.endOf(index),
+        files.get(index),
+        endOf(index),
         State.STAYS,
         Optional.empty(),
-        index + 1 == log.segments().size()
+        index + 1 == files.size()
             ? "Not cleanable: it is the active segment."
             : "Not cleanable: " + due.limit() + ".");
   }
@@ -205,9 +209,9 @@ public final class CompactionExplanation {
               .formatted(count.withoutHorizon(), Spoken.span(lags().deleteRetentionMs()));
     }
     return new OfSegment(
-        log.segments().get(index),
-        log.endOf(index),
-        log.endOf(index) <= plan.firstDirtyOffset() ? State.CLEAN : State.DIRTY,
+        files.get(index),
+        endOf(index),
+        endOf(index) <= plan.firstDirtyOffset() ? State.CLEAN : State.DIRTY,
         Optional.of(
             new Contents(
                 count.records(),

@@ -9,6 +9,7 @@ import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.storage.checkpoint.EpochEntry;
 import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.readonly.ListedSegment;
 import io.tidelog.storage.readonly.Lookup;
 import io.tidelog.storage.readonly.Outcome;
@@ -20,19 +21,25 @@ import io.tidelog.storage.scan.DamagedStretch;
 import io.tidelog.storage.scan.LogPart;
 import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.segment.IndexWalk;
+import io.tidelog.storage.segment.SegmentInspector.Item;
+import io.tidelog.storage.segment.SegmentInspector.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a log holds at an offset.
  *
  * @param offset the offset
  * @param place what is there
- * @param log the file that was searched, if one was
- * @param lookup how it was searched
+ * @param segment the segment that was searched, if one was
+ * @param steps how it was searched
+ * @param item the batch or old message that holds the offset, or else the next one
  * @param record the record, if there is one and it has message format 2
  * @param leaderEpoch the epoch that the leader epoch checkpoint has for the offset
  * @param aborted the aborted transaction that it is part of
@@ -40,11 +47,13 @@ import java.util.OptionalInt;
  * @param damage the corruption that makes the record unreadable or, for a readable record, leaves
  *     the outcome of its transaction unknown
  */
+@NullMarked
 public record OffsetExplanation(
     long offset,
     Place place,
-    Optional<Path> log,
-    Optional<OffsetLookup> lookup,
+    Optional<ListedSegment> segment,
+    Optional<Lookup.Steps> steps,
+    Optional<Item> item,
     Optional<Found> record,
     OptionalInt leaderEpoch,
     Optional<AbortedTransaction> aborted,
@@ -77,7 +86,29 @@ public record OffsetExplanation(
    * @param key its key, or null
    * @param value its value, or null
    */
-  public record Found(int index, long timestampMs, ByteBuffer key, ByteBuffer value) {}
+  public record Found(
+      int index, long timestampMs, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {}
+
+  /** The header of the {@link #item}, unless it is an old message. */
+  public Optional<RecordBatch> batch() {
+    return item.map(Item::header);
+  }
+
+  /** Where the scan has ended: at the {@link #item}, or else at the end of the segment. */
+  public int position() {
+    return item.map(Item::position).orElse(segment.orElseThrow().sizeBytes());
+  }
+
+  /** Why the offset index was not used as it is, with the file and the position of the entry. */
+  public Optional<String> indexProblem() {
+    ListedSegment searched = segment.orElseThrow();
+    Lookup.Search search = steps.orElseThrow().offsetIndex();
+    Path index =
+        SegmentFiles.path(
+            searched.file().getParent(), searched.baseOffset(), SegmentFiles.OFFSET_INDEX);
+    long entryAt = (long) Math.max(0, search.entry()) * IndexWalk.OFFSET_ENTRY.sizeBytes();
+    return search.problem().map(why -> new CorruptLogException(index, entryAt, why).getMessage());
+  }
 
   /** Whether a read_uncommitted consumer receives it. */
   public boolean isVisible() {
@@ -90,37 +121,36 @@ public record OffsetExplanation(
   }
 
   /** Looks an offset up. */
-  public static OffsetExplanation of(PartitionOnDisk log, long offset) throws IOException {
-    return of(log, offset, Lookup.in(log.reader()).ofOffset(offset));
+  public static OffsetExplanation of(ReadOnlyPartition log, long offset) throws IOException {
+    return of(log, offset, Lookup.in(log).ofOffset(offset));
   }
 
   /** Explains the offset at which a search has ended. */
-  public static OffsetExplanation of(PartitionOnDisk log, long offset, Lookup.Trace trace)
+  public static OffsetExplanation of(ReadOnlyPartition log, long offset, Lookup.Trace trace)
       throws IOException {
-    ReadOnlyPartition reader = log.reader();
-    long stable = reader.lastStableOffsetUpTo(log.end());
-    if (offset < log.start() || offset >= log.end()) {
+    long stable = log.lastStableOffsetUpTo(log.endOffset());
+    if (offset < log.startOffset() || offset >= log.endOffset()) {
       Optional<CorruptLogException> torn =
-          reader.tornTail().filter(tail -> tail.holds(offset)).map(LostOffsetsException::new);
+          log.tornTail().filter(tail -> tail.holds(offset)).map(LostOffsetsException::new);
       Place beyond = torn.isPresent() ? Place.DAMAGED : Place.PAST_END;
-      return outside(offset, offset < log.start() ? Place.BELOW_START : beyond, stable, torn);
+      return outside(offset, offset < log.startOffset() ? Place.BELOW_START : beyond, stable, torn);
     }
-    ListedSegment segment = reader.segments().get(trace.steps().orElseThrow().segment());
-    OffsetLookup lookup = OffsetLookup.of(segment, trace);
-    Contents contents = contents(segment, lookup, offset);
+    ListedSegment segment = log.segments().get(trace.steps().orElseThrow().segment());
+    Contents contents = contents(segment, trace, offset);
     Outcome outcome =
         contents.record.isPresent()
-            ? new Outcomes(reader).of(lookup.batch().orElseThrow())
+            ? new Outcomes(log).of(trace.reached().orElseThrow().header())
             : new Outcome.Committed();
     return new OffsetExplanation(
         offset,
         contents.place,
-        Optional.of(segment.file()),
-        Optional.of(lookup),
+        Optional.of(segment),
+        trace.steps(),
+        trace.reached(),
         contents.record,
         epochOf(log, offset),
         outcome instanceof Outcome.Aborted aborted
-            ? Optional.of(indexed(reader, aborted.transaction(), offset))
+            ? Optional.of(indexed(log, aborted.transaction(), offset))
             : Optional.empty(),
         stable,
         outcome instanceof Outcome.Unknown unknown
@@ -129,9 +159,9 @@ public record OffsetExplanation(
   }
 
   /** The explanation of the log end offset. */
-  public static OffsetExplanation pastEnd(PartitionOnDisk log) throws IOException {
-    long stable = log.reader().lastStableOffsetUpTo(log.end());
-    return outside(log.end(), Place.PAST_END, stable, Optional.empty());
+  public static OffsetExplanation pastEnd(ReadOnlyPartition log) throws IOException {
+    long stable = log.lastStableOffsetUpTo(log.endOffset());
+    return outside(log.endOffset(), Place.PAST_END, stable, Optional.empty());
   }
 
   private static CorruptLogException unknown(Outcome.Unknown outcome) {
@@ -158,6 +188,7 @@ public record OffsetExplanation(
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         OptionalInt.empty(),
         Optional.empty(),
         stable,
@@ -176,27 +207,29 @@ public record OffsetExplanation(
     }
   }
 
-  private static Contents contents(ListedSegment segment, OffsetLookup lookup, long offset)
+  private static Contents contents(ListedSegment segment, Lookup.Trace trace, long offset)
       throws IOException {
-    if (lookup.damage().isPresent()) {
-      return Contents.damaged(lookup.damage().get());
+    Optional<DamagedStretch> lost = trace.found().flatMap(Lookup.Found::lost);
+    if (lost.isPresent()) {
+      return Contents.damaged(new LostOffsetsException(lost.get()));
     }
-    if (lookup.batch().isEmpty() && lookup.position() < segment.sizeBytes()) {
-      return Contents.without(Place.RECORD); // It has message format 0 or 1.
+    Item item = trace.reached().orElse(null);
+    if (item != null && item.kind() == Kind.LEGACY) {
+      return Contents.without(Place.RECORD);
     }
-    if (lookup.batch().isEmpty() || lookup.batch().get().baseOffset() > offset) {
+    if (item == null || item.header().baseOffset() > offset) {
       return Contents.without(Place.GAP);
     }
     try (DiskFile log = segment.open();
         KafkaCodecs codecs = KafkaCodecs.create()) {
-      BatchWalk walk = BatchWalk.headers(log, lookup.position(), segment.sizeBytes());
+      BatchWalk walk = BatchWalk.headers(log, item.position(), segment.sizeBytes());
       walk.next();
       return inBatch(walk.soundBatch(), new RecordCursor(codecs), offset);
     } catch (CorruptLogException damage) {
       return Contents.damaged(damage);
     } catch (InvalidBatchException malformed) {
       return Contents.damaged(
-          new CorruptLogException(segment.file(), lookup.position(), malformed.getMessage()));
+          new CorruptLogException(segment.file(), item.position(), malformed.getMessage()));
     }
   }
 
@@ -213,13 +246,13 @@ public record OffsetExplanation(
     return Contents.without(Place.REMOVED_FROM_BATCH);
   }
 
-  private static ByteBuffer copy(ByteBuffer bytes) {
+  private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
     return bytes == null ? null : ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
   }
 
-  private static OptionalInt epochOf(PartitionOnDisk log, long offset) throws IOException {
+  private static OptionalInt epochOf(ReadOnlyPartition log, long offset) throws IOException {
     try {
-      return new LeaderEpochCheckpoint(log.disk(), log.directory())
+      return new LeaderEpochCheckpoint(log.files().disk(), log.files().folder())
           .read().stream()
               .filter(entry -> entry.startOffset() <= offset)
               .mapToInt(EpochEntry::epoch)

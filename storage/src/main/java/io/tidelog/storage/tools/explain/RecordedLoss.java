@@ -4,6 +4,7 @@ import io.tidelog.storage.checkpoint.LossTimes;
 import io.tidelog.storage.checkpoint.LostOffsets;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -19,11 +20,11 @@ import java.util.Optional;
 public record RecordedLoss(OffsetRange range, Instant time, boolean isTimeExact) {
 
   /** The recorded loss that includes an offset. */
-  public static Optional<RecordedLoss> at(PartitionOnDisk log, long offset) throws IOException {
+  public static Optional<RecordedLoss> at(ReadOnlyPartition log, long offset) throws IOException {
     Optional<OffsetRange> range;
     try {
       range =
-          new LostOffsets(log.disk(), log.directory())
+          new LostOffsets(log.files().disk(), log.files().folder())
               .read().stream()
                   .filter(each -> each.start() <= offset && offset < each.end())
                   .findFirst();
@@ -33,8 +34,10 @@ public record RecordedLoss(OffsetRange range, Instant time, boolean isTimeExact)
     if (range.isEmpty()) {
       return Optional.empty();
     }
-    Optional<Instant> exact = new LossTimes(log.disk(), log.directory()).timeOf(offset);
-    long modifiedMs = log.disk().modifiedMs(log.directory().resolve(LostOffsets.FILE_NAME));
+    Optional<Instant> exact =
+        new LossTimes(log.files().disk(), log.files().folder()).timeOf(offset);
+    long modifiedMs =
+        log.files().disk().modifiedMs(log.files().folder().resolve(LostOffsets.FILE_NAME));
     return Optional.of(
         new RecordedLoss(
             range.get(), exact.orElse(Instant.ofEpochMilli(modifiedMs)), exact.isPresent()));

@@ -2,6 +2,7 @@ package io.tidelog.storage.tools.explain;
 
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.config.RetentionClock;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.retention.Retention;
 import io.tidelog.storage.retention.Verdict;
 import io.tidelog.storage.retention.Verdict.Decider;
@@ -46,10 +47,11 @@ public final class RetentionExplanation {
   }
 
   /** One explanation for each segment, oldest first. */
-  public static List<Answer> of(PartitionOnDisk log, LogSettings settings, long nowMs)
+  public static List<Answer> of(ReadOnlyPartition log, LogSettings settings, long nowMs)
       throws IOException {
-    LogView.Offsets offsets = new LogView.Offsets(log.start(), log.end(), log.end(), log.end());
-    return of(log.segments(), offsets, settings, nowMs);
+    LogView.Offsets offsets =
+        new LogView.Offsets(log.startOffset(), log.endOffset(), log.endOffset(), log.endOffset());
+    return of(SegmentOnDisk.allOf(log), offsets, settings, nowMs);
   }
 
   /** The same for any segments. Only a {@link SegmentOnDisk} is scanned for its newest record. */

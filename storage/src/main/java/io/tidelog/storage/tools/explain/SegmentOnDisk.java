@@ -14,6 +14,7 @@ import io.tidelog.storage.scan.CorruptLogException;
 import io.tidelog.storage.segment.TimedSegment;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** A segment read directly from its files, without an index. Not thread-safe. */
@@ -51,9 +52,14 @@ public final class SegmentOnDisk implements TimedSegment {
     }
   }
 
-  SegmentOnDisk(ReadOnlyPartition reader, long baseOffset) {
+  private SegmentOnDisk(ReadOnlyPartition reader, long baseOffset) {
     this.reader = reader;
     this.listed = reader.segmentOf(baseOffset);
+  }
+
+  /** The {@code .log} files of a partition, oldest first. */
+  static List<SegmentOnDisk> allOf(ReadOnlyPartition log) {
+    return log.files().logs().stream().map(base -> new SegmentOnDisk(log, base)).toList();
   }
 
   @Override
@@ -64,10 +70,6 @@ public final class SegmentOnDisk implements TimedSegment {
   @Override
   public int sizeBytes() {
     return listed.fileBytes();
-  }
-
-  ReadOnlyPartition reader() {
-    return reader;
   }
 
   @Override

@@ -4,7 +4,7 @@
  * stored, what a byte means. Reads only, takes no lock, and may be used while a broker runs on the
  * directory.
  *
- * <p>Start reading at: {@link io.tidelog.storage.tools.explain.PartitionOnDisk}, then {@link
+ * <p>Start reading at: {@link io.tidelog.storage.readonly.ReadOnlyPartition#find}, then {@link
  * io.tidelog.storage.tools.explain.RetentionExplanation}.
  *
  * <p>Uses: disk, record, record.compress, storage.checkpoint, storage.compaction, storage.config,

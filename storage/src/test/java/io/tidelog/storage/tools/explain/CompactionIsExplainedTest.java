@@ -10,6 +10,7 @@ import io.tidelog.storage.compaction.CompactionPlan.Verdict;
 import io.tidelog.storage.compaction.Workspace;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.store.CleanerSettings;
 import io.tidelog.storage.store.Damage;
 import io.tidelog.storage.store.Lab;
@@ -95,7 +96,7 @@ class CompactionIsExplainedTest {
 
   private Answer explainAt(long nowMs) throws IOException {
     return CompactionExplanation.of(
-        PartitionOnDisk.find(disk, DATA, Lab.ORDERS), LogSettings.of(settings), nowMs);
+        ReadOnlyPartition.find(disk, DATA, Lab.ORDERS), LogSettings.of(settings), nowMs);
   }
 
   private static long going(Answer answer) {
@@ -165,7 +166,7 @@ class CompactionIsExplainedTest {
           }
           Answer told =
               CompactionExplanation.of(
-                  PartitionOnDisk.find(other, DATA, Lab.ORDERS),
+                  ReadOnlyPartition.find(other, DATA, Lab.ORDERS),
                   LogSettings.of(settings),
                   clock.millis());
           int before = Lab.entries(lab.orders(), 4096).size();
@@ -190,7 +191,7 @@ class CompactionIsExplainedTest {
     settings.put("segment.bytes", "200");
     lab = Lab.open(disk, DATA, clock, settings, cleaner);
     append("a:1", "a:2", "b:1", "c:1", "d:1", "e:1", "a:3", "b:2", "c:2", "e:2", "z:1");
-    PartitionOnDisk files = PartitionOnDisk.find(disk, DATA, Lab.ORDERS);
+    ReadOnlyPartition files = ReadOnlyPartition.find(disk, DATA, Lab.ORDERS);
     LogSettings topic = LogSettings.of(settings);
 
     Answer limited = CompactionExplanation.of(files, topic, fourKeys, clock.millis());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -117,11 +118,9 @@ class EveryByteIsExplainedTest {
 
   @Test
   void a_byte_of_packed_records_is_counted_from_their_start() throws IOException {
-    OffsetLookup packed =
-        OffsetLookup.of(
-            PartitionOnDisk.find(disk, SampleDirectory.DATA, io.tidelog.storage.store.Lab.ORDERS)
-                .segments()
-                .get(0),
+    OffsetExplanation packed =
+        OffsetExplanation.of(
+            ReadOnlyPartition.find(disk, SampleDirectory.DATA, io.tidelog.storage.store.Lab.ORDERS),
             6);
     ByteExplanation found = at(LOG, packed.position() + RecordBatch.HEADER_BYTES + 17);
     assertThat(found.field().name()).isEqualTo("records");

@@ -3,6 +3,9 @@ package io.tidelog.storage.tools.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.producer.ProducerState;
+import io.tidelog.storage.readonly.Lookup;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.store.Lab;
 import io.tidelog.storage.tools.explain.OffsetExplanation.Place;
 import io.tidelog.testkit.SimClock;
@@ -38,8 +41,8 @@ class OffsetsAreExplainedTest {
     disk.close();
   }
 
-  private PartitionOnDisk log() throws IOException {
-    return PartitionOnDisk.find(disk, SampleDirectory.DATA, Lab.ORDERS);
+  private ReadOnlyPartition log() throws IOException {
+    return ReadOnlyPartition.find(disk, SampleDirectory.DATA, Lab.ORDERS);
   }
 
   private OffsetExplanation at(long offset) throws IOException {
@@ -62,7 +65,7 @@ class OffsetsAreExplainedTest {
     }
     assertThat(StandardCharsets.UTF_8.decode(at(7).record().orElseThrow().value()).toString())
         .isEqualTo("packed two");
-    assertThat(at(10).log().orElseThrow().getFileName().toString())
+    assertThat(at(10).segment().orElseThrow().file().getFileName().toString())
         .isEqualTo("00000000000000000010.log");
   }
 
@@ -82,7 +85,7 @@ class OffsetsAreExplainedTest {
 
   @Test
   void without_its_marker_and_its_index_a_transaction_has_an_unknown_outcome() throws IOException {
-    OffsetLookup marker = at(5).lookup().orElseThrow();
+    OffsetExplanation marker = at(5);
     ByteBuffer bytes = SampleDirectory.contents(disk, LOG);
     bytes.put(marker.position(), new byte[marker.batch().orElseThrow().sizeBytes()]);
     SampleDirectory.replace(disk, LOG, bytes);
@@ -98,7 +101,7 @@ class OffsetsAreExplainedTest {
 
   @Test
   void a_corrupt_marker_that_keeps_its_length_leaves_the_outcome_unknown() throws IOException {
-    OffsetLookup marker = at(5).lookup().orElseThrow();
+    OffsetExplanation marker = at(5);
     byte[] zeros = new byte[marker.batch().orElseThrow().sizeBytes() - RecordBatch.CRC_AT];
     ByteBuffer bytes = SampleDirectory.contents(disk, LOG);
     SampleDirectory.replace(disk, LOG, bytes.put(marker.position() + RecordBatch.CRC_AT, zeros));
@@ -112,7 +115,7 @@ class OffsetsAreExplainedTest {
   @Test
   void without_the_index_an_abort_marker_does_not_reach_across_a_range_that_may_hold_a_commit()
       throws IOException {
-    OffsetLookup between = at(4).lookup().orElseThrow();
+    OffsetExplanation between = at(4);
     ByteBuffer bytes = SampleDirectory.contents(disk, LOG);
     bytes.put(between.position(), new byte[between.batch().orElseThrow().sizeBytes()]);
     SampleDirectory.replace(disk, LOG, bytes);
@@ -126,7 +129,7 @@ class OffsetsAreExplainedTest {
   @Test
   void an_abort_stays_known_across_an_unsynced_corrupt_batch_if_the_index_lists_it()
       throws IOException {
-    int between = at(4).lookup().orElseThrow().position() + RecordBatch.HEADER_BYTES;
+    int between = at(4).position() + RecordBatch.HEADER_BYTES;
     SampleDirectory.replace(disk, LOG, SampleDirectory.contents(disk, LOG).put(between, (byte) 1));
     disk.delete(SampleDirectory.DATA.resolve(".kafka_cleanshutdown"));
     disk.delete(SampleDirectory.DATA.resolve("recovery-point-offset-checkpoint"));
@@ -143,7 +146,7 @@ class OffsetsAreExplainedTest {
     disk.delete(SampleDirectory.DATA.resolve(".kafka_cleanshutdown"));
     disk.delete(SampleDirectory.DATA.resolve("recovery-point-offset-checkpoint"));
 
-    assertThat(log().end()).isEqualTo(10);
+    assertThat(log().endOffset()).isEqualTo(10);
     assertThat(at(10).place()).isEqualTo(Place.DAMAGED);
     assertThat(at(11).place()).isEqualTo(Place.PAST_END);
   }
@@ -152,27 +155,27 @@ class OffsetsAreExplainedTest {
   void outside_of_the_log_nothing_is_searched() throws IOException {
     assertThat(at(-1).place()).isEqualTo(Place.BELOW_START);
     assertThat(at(SampleDirectory.END).place()).isEqualTo(Place.PAST_END);
-    assertThat(at(SampleDirectory.END).lookup()).isEmpty();
+    assertThat(at(SampleDirectory.END).steps()).isEmpty();
   }
 
   @Test
   void the_index_entry_at_or_below_the_offset_is_used_and_a_wrong_index_is_named()
       throws IOException {
-    OffsetLookup lookup = at(6).lookup().orElseThrow();
-    assertThat(lookup.entry()).isGreaterThanOrEqualTo(0);
+    Lookup.Steps lookup = at(6).steps().orElseThrow();
+    assertThat(lookup.usedEntry()).isGreaterThanOrEqualTo(0);
     assertThat(lookup.from()).isPositive();
-    assertThat(lookup.scannedBytes()).isLessThan(lookup.position());
+    assertThat(at(6).position() - lookup.from()).isLessThan(at(6).position());
 
     ByteBuffer index = SampleDirectory.contents(disk, INDEX);
     index.putInt(4, 33);
     SampleDirectory.replace(disk, INDEX, index);
     OffsetExplanation misled = at(3);
     assertThat(misled.place()).isEqualTo(Place.RECORD);
-    assertThat(misled.lookup().orElseThrow().indexDamage()).isPresent();
-    assertThat(misled.lookup().orElseThrow().from()).isZero();
+    assertThat(misled.indexProblem()).isPresent();
+    assertThat(misled.steps().orElseThrow().from()).isZero();
 
     disk.delete(INDEX);
-    assertThat(at(6).lookup().orElseThrow().entry()).isEqualTo(-1);
+    assertThat(at(6).steps().orElseThrow().usedEntry()).isEqualTo(-1);
     assertThat(at(6).place()).isEqualTo(Place.RECORD);
   }
 
@@ -204,27 +207,31 @@ class OffsetsAreExplainedTest {
         .hasMessageContaining("the next valid offset is 4");
     assertThat(at(4).place()).isEqualTo(Place.RECORD);
     assertThat(at(7).place()).isEqualTo(Place.RECORD);
-    assertThat(OpenTransactions.of(log())).extracting("producerId").containsExactly(8L);
+    assertThat(log().openTransactions()).extracting(ProducerState::producerId).containsExactly(8L);
   }
 
   @Test
   void the_open_transaction_is_named_with_its_time_with_and_without_a_snapshot()
       throws IOException {
-    OpenTransactions.Open expected =
-        new OpenTransactions.Open(
-            8,
-            (short) 0,
-            SampleDirectory.FIRST_OPEN,
-            SimClock.START_MS + 4,
-            9,
-            SimClock.START_MS + 4,
-            -1);
-    assertThat(OpenTransactions.of(log())).containsExactly(expected);
+    assertTheOpenTransaction(log());
     for (String name : disk.list(PARTITION)) {
       if (name.endsWith(".snapshot")) {
         disk.delete(PARTITION.resolve(name));
       }
     }
-    assertThat(OpenTransactions.of(log())).containsExactly(expected);
+    assertTheOpenTransaction(log());
+  }
+
+  private static void assertTheOpenTransaction(ReadOnlyPartition log) throws IOException {
+    assertThat(log.openTransactions()).hasSize(1);
+    ProducerState open = log.openTransactions().getFirst();
+    assertThat(open.producerId()).isEqualTo(8);
+    assertThat(open.epoch()).isZero();
+    assertThat(open.transactionStart()).hasValue(SampleDirectory.FIRST_OPEN);
+    assertThat(Lookup.headerAt(log, SampleDirectory.FIRST_OPEN).orElseThrow().baseTimestamp())
+        .isEqualTo(SimClock.START_MS + 4);
+    assertThat(open.lastOffset()).isEqualTo(9);
+    assertThat(open.lastTimestampMs()).isEqualTo(SimClock.START_MS + 4);
+    assertThat(open.coordinatorEpoch()).isEqualTo(-1);
   }
 }

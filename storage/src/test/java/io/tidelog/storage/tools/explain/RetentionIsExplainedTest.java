@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.record.Compression;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.retention.Verdict;
 import io.tidelog.storage.retention.Verdict.Reason;
 import io.tidelog.storage.store.Lab;
@@ -63,7 +64,7 @@ class RetentionIsExplainedTest {
 
   private List<RetentionExplanation.Answer> explain() throws IOException {
     return RetentionExplanation.of(
-        PartitionOnDisk.find(disk, DATA, Lab.ORDERS), LogSettings.of(settings), clock.millis());
+        ReadOnlyPartition.find(disk, DATA, Lab.ORDERS), LogSettings.of(settings), clock.millis());
   }
 
   private static List<Reason> reasons(List<RetentionExplanation.Answer> answers) {
