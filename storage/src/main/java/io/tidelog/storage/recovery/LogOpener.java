@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Opens the log in a partition directory.
@@ -36,8 +37,83 @@ import java.util.function.Consumer;
  * an unclean one, {@link LogRecovery} rereads the segments from the recovery point on. Leader
  * epochs, producer state and transaction indexes are then brought up to the log end offset.
  */
+@NullMarked
 public final class LogOpener {
-  private LogOpener() {}
+  private final PartitionLog.Identity identity;
+  private final LogSurroundings around;
+  private final LogSettings settings;
+  private final Listing listing;
+  private final LostRanges lost;
+  private final Consumer<String> warnings;
+  private final PartitionDirectory directory;
+
+  /** What the checkpoints say. */
+  private final KnownState known;
+
+  /** The same, with the log start offset that the files confirm. */
+  private final KnownState state;
+
+  private final long remoteStart;
+  private final Segment.Setting setting;
+  private final LossReport losses;
+  private final EpochRecovery epochRecovery;
+  private final LogProducers producers;
+  private final long producerCutoffMs;
+  private final RecoveryReplay replay;
+  private final TxnIndexRecovery aborted;
+
+  /** Reads the state beside the segments: the log start offset, the epochs and the producers. */
+  private LogOpener(
+      PartitionLog.Identity identity,
+      LogSurroundings around,
+      LogSettings settings,
+      KnownState known,
+      Listing listing,
+      LostRanges lost)
+      throws IOException {
+    this.identity = identity;
+    this.around = around;
+    this.settings = settings;
+    this.known = known;
+    this.listing = listing;
+    this.lost = lost;
+    warnings = around.host()::repaired;
+    directory = new PartitionDirectory(listing);
+
+    boolean isTiered = isTiered(settings, listing);
+    KnownState saved = lost.isReplica() ? known.ofReplica() : known;
+    remoteStart =
+        isTiered
+            ? TieredStart.of(LogStartOffsetResolver.resolve(directory, saved))
+            : Long.MAX_VALUE;
+    state = LogStartOffsetResolver.reconcile(directory, saved, isTiered, warnings, lost);
+    setting = around.segmentSetting(identity.directory(), settings, lost.watching(warnings));
+    // Only the remote log shows what a tiered log lacks before its first segment.
+    long localFrom = isTiered && !listing.logs().isEmpty() ? listing.logs().first() : 0;
+    losses = new LossReport(around.disk(), identity, state, warnings, lost, localFrom);
+
+    epochRecovery = EpochRecovery.open(directory, warnings);
+    if (known.stop() != KnownState.Stop.CLEAN && !listing.logs().isEmpty()) {
+      epochRecovery.syncStart(around.disk(), listing.logs().first());
+    }
+
+    producers =
+        new LogProducers(
+            identity.topicPartition(),
+            ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
+    producers.setTiered(isTiered);
+    producerCutoffMs =
+        settings.producerCutoffMs(around.host().clockCheck().loadMs(around.clock().millis()));
+    producers.beginRecovery(producerCutoffMs);
+    replay =
+        new RecoveryReplay(producers, lost.isReplica() ? known.highWatermark() : Long.MAX_VALUE);
+    aborted = new TxnIndexRecovery(producers, replay, warnings);
+    for (long base : directory.bases(SegmentFiles.TXN_INDEX)) {
+      if (listing.logs().contains(base)) {
+        aborted.found(base);
+      }
+    }
+  }
 
   /** Opens the log in a directory that has not changed since it was listed. */
   public static PartitionLog open(
@@ -59,7 +135,7 @@ public final class LogOpener {
       lost.expectCopy();
     }
     if (!lost.restores()) {
-      return open(identity, around, settings, known, listing, lost);
+      return new LogOpener(identity, around, settings, known, listing, lost).recover();
     }
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     // No crash removes all files, so everything that the checkpoints know of is missing.
@@ -79,120 +155,32 @@ public final class LogOpener {
     if (isGone && known.stop() != KnownState.Stop.CLEAN) {
       lost.doubtEnd(state.recoveryPoint());
     }
-    return open(identity, around, settings, state, whole, lost);
+    return new LogOpener(identity, around, settings, state, whole, lost).recover();
   }
 
-  private static PartitionLog open(
-      PartitionLog.Identity identity,
-      LogSurroundings around,
-      LogSettings settings,
-      KnownState known,
-      Listing listing,
-      LostRanges lost)
-      throws IOException {
-    Consumer<String> warnings = around.host()::repaired;
-    PartitionDirectory directory = new PartitionDirectory(listing);
-    KnownState saved = lost.isReplica() ? known.ofReplica() : known;
-    long remoteStart =
-        isTiered(settings, listing)
-            ? TieredStart.of(LogStartOffsetResolver.resolve(directory, saved))
-            : Long.MAX_VALUE;
-    KnownState state =
-        LogStartOffsetResolver.reconcile(
-            directory, saved, isTiered(settings, listing), warnings, lost);
-    TopicPartition partition = identity.topicPartition();
-    Segment.Setting setting =
-        around.segmentSetting(
-            identity.directory(), settings, lost.watching(around.host()::repaired));
-    // Only the remote log shows what a tiered log lacks before its first segment.
-    long localFrom =
-        isTiered(settings, listing) && !listing.logs().isEmpty() ? listing.logs().first() : 0;
-    LossReport losses = new LossReport(around.disk(), identity, state, warnings, lost, localFrom);
-    EpochRecovery epochRecovery = EpochRecovery.open(directory, warnings);
-    if (known.stop() != KnownState.Stop.CLEAN && !listing.logs().isEmpty()) {
-      epochRecovery.syncStart(around.disk(), listing.logs().first());
-    }
-    LeaderEpochs epochs = epochRecovery.epochs();
-    LogProducers producers =
-        new LogProducers(
-            partition,
-            ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
-    producers.setTiered(isTiered(settings, listing));
-    long cutoffMs =
-        settings.producerCutoffMs(around.host().clockCheck().loadMs(around.clock().millis()));
-    producers.beginRecovery(cutoffMs);
-    RecoveryReplay replay =
-        new RecoveryReplay(producers, lost.isReplica() ? known.highWatermark() : Long.MAX_VALUE);
-    TxnIndexRecovery aborted = new TxnIndexRecovery(producers, replay, warnings);
-    for (long base : directory.bases(SegmentFiles.TXN_INDEX)) {
-      if (listing.logs().contains(base)) {
-        aborted.found(base);
-      }
-    }
-    boolean mayHaveGaps = listing.logs().size() > 1 && mayHaveGaps(identity, around, settings);
+  private PartitionLog recover() throws IOException {
+    boolean mayHaveGaps = listing.logs().size() > 1 && mayHaveGaps();
     Map<Long, Long> indexed =
         mayHaveGaps ? MissingRanges.lastIndexedOffsets(setting, listing.logs()) : null;
     List<Segment> segments = openSegments(setting, listing.logs());
     try {
-      Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
-      long end =
-          new LogRecovery(
-                  partition,
-                  setting,
-                  settings,
-                  state,
-                  segments,
-                  epochs,
-                  aborted,
-                  replay,
-                  losses,
-                  around.host()::deleted)
-              .run(directory);
-      long start = Math.max(state.start(), segments.get(0).baseOffset());
-      boolean isClean = state.stop() == KnownState.Stop.CLEAN;
-      if (!isClean) {
-        producers.removeTorn(state.recoveryPoint(), warnings);
-        lost.crashedAt(end, around.host().hadSyncedDecisions(identity.directory()));
-      }
-      OffsetRange offsets = new OffsetRange(start, end);
-      epochRecovery.complete(segments, offsets);
-      long logStart = Math.min(start, remoteStart);
-      if (logStart < start) { // Kafka writes no marker.
-        new TieredMarker(around.disk(), identity.directory()).create();
-      }
-      epochs.truncateTo(end, logStart);
-      epochs.advanceTo(logStart);
-      aborted.check(segments, end);
-      long highWatermark = end;
-      if (lost.isReplica()) {
-        // Not from the local start: a tiered log may have lost uncommitted first segments.
-        highWatermark = Math.max(logStart, Math.min(known.highWatermark(), end));
-        producers.commitTo(highWatermark);
-      }
-      producers.restoreAfter(replay, segments, offsets, cutoffMs, warnings);
-      MissingRanges.findGaps(segments, start, indexed, lost, losses);
+      OffsetRange local = recoverSegments(segments);
+      long end = local.end();
+      long logStart = Math.min(local.start(), remoteStart);
+      completeEpochs(segments, local, logStart);
+      long highWatermark = restoreProducers(segments, local, logStart);
+      MissingRanges.findGaps(segments, local.start(), indexed, lost, losses);
       lost.retain(new OffsetRange(logStart, end));
-      boolean flushedCommits = flushedCommits(identity, around, settings);
-      if (!isClean && known.highWatermark() > end) {
-        losses.endsBelowHighWatermark(end, flushedCommits);
-      }
-      if (lost.restores()) {
-        MissingRanges.checkEnd(lost, offsets, known, flushedCommits, epochRecovery.wasRead());
-      }
-      if (!lost.isReplica()) {
-        lost.setSole(true, end);
-      }
-      epochRecovery.guessIfUnknown(segments, offsets, logStart, lost);
-      long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
-      PartitionLog log =
-          assemble(
-              identity,
-              around,
-              settings,
-              new LogContents(
-                  segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
+      checkEnd(local);
+      epochRecovery.guessIfUnknown(segments, local, logStart, lost);
+      long durableTo = isClean() ? end : Math.min(state.recoveryPoint(), end);
+      LeaderEpochs epochs = epochRecovery.epochs();
+      LogContents contents =
+          new LogContents(
+              segments, logStart, end, durableTo, epochs, producers, highWatermark, lost);
+      PartitionLog log = assemble(identity, around, settings, contents);
       LogHealing.of(log).skipUnavailable();
-      if (isClean && mayHaveGaps) {
+      if (isClean() && mayHaveGaps) {
         lost.hasSegments(log.view()); // Kafka has left no list, and an idle log is never flushed.
       }
       return log;
@@ -202,6 +190,72 @@ public final class LogOpener {
       }
       throw e;
     }
+  }
+
+  /** Finds the valid batches, and returns their offsets. */
+  private OffsetRange recoverSegments(List<Segment> segments) throws IOException {
+    Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
+    long end =
+        new LogRecovery(
+                identity.topicPartition(),
+                setting,
+                settings,
+                state,
+                segments,
+                epochRecovery.epochs(),
+                aborted,
+                replay,
+                losses,
+                around.host()::deleted)
+            .run(directory);
+    if (!isClean()) {
+      producers.removeTorn(state.recoveryPoint(), warnings);
+      lost.crashedAt(end, around.host().hadSyncedDecisions(identity.directory()));
+    }
+    return new OffsetRange(Math.max(state.start(), segments.getFirst().baseOffset()), end);
+  }
+
+  /** Makes the leader epochs cover the log, including its remote part. */
+  private void completeEpochs(List<Segment> segments, OffsetRange local, long logStart)
+      throws IOException {
+    epochRecovery.complete(segments, local);
+    if (logStart < local.start()) { // Kafka writes no marker.
+      new TieredMarker(around.disk(), identity.directory()).create();
+    }
+    epochRecovery.epochs().truncateTo(local.end(), logStart);
+    epochRecovery.epochs().advanceTo(logStart);
+  }
+
+  /** Brings the producers and their transactions to the log's end. Returns the high watermark. */
+  private long restoreProducers(List<Segment> segments, OffsetRange local, long logStart)
+      throws IOException {
+    aborted.check(segments, local.end());
+    long highWatermark = local.end();
+    if (lost.isReplica()) {
+      // Not from the local start: a tiered log may have lost uncommitted first segments.
+      highWatermark = Math.max(logStart, Math.min(known.highWatermark(), local.end()));
+      producers.commitTo(highWatermark);
+    }
+    producers.restoreAfter(replay, segments, local, producerCutoffMs, warnings);
+    return highWatermark;
+  }
+
+  /** Records a loss if the checkpoints show that the log was longer. */
+  private void checkEnd(OffsetRange local) throws IOException {
+    boolean flushedCommits = flushedCommits();
+    if (!isClean() && known.highWatermark() > local.end()) {
+      losses.endsBelowHighWatermark(local.end(), flushedCommits);
+    }
+    if (lost.restores()) {
+      MissingRanges.checkEnd(lost, local, known, flushedCommits, epochRecovery.wasRead());
+    }
+    if (!lost.isReplica()) {
+      lost.setSole(true, local.end());
+    }
+  }
+
+  private boolean isClean() {
+    return state.stop() == KnownState.Stop.CLEAN;
   }
 
   /**
@@ -256,8 +310,7 @@ public final class LogOpener {
   }
 
   /** Whether the run that crashed had flushed the records below its high watermark. */
-  private static boolean flushedCommits(
-      PartitionLog.Identity identity, LogSurroundings around, LogSettings settings) {
+  private boolean flushedCommits() {
     // In fsync mode a follower that catches up raises its high watermark before it flushes.
     return around
         .host()
@@ -271,8 +324,7 @@ public final class LogOpener {
     return settings.isTiered() || listing.names().contains(TieredMarker.FILE_NAME);
   }
 
-  private static boolean mayHaveGaps(
-      PartitionLog.Identity identity, LogSurroundings around, LogSettings settings) {
+  private boolean mayHaveGaps() {
     TopicPartition partition = identity.topicPartition();
     return RecoveryRules.mayHaveGaps(partition, settings.compacts(), Map.of())
         || around.host().hadAllowedGaps(partition);
