@@ -16,11 +16,9 @@ import io.tidelog.storage.scan.WalkWindow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -28,6 +26,9 @@ import java.util.function.Consumer;
  * use, so that a log with many segments opens quickly. Descriptors, index pages and maps are held
  * only through a bounded {@link FileCache}. A reader pins the segment first ({@link #pin}), which
  * keeps it readable even if the log deletes it.
+ *
+ * <p>{@link SegmentIndexes} indexes each append, and {@link SegmentBatches} finds batches. {@link
+ * IndexUpkeep} opens the indexes, and rebuilds them if they are wrong.
  */
 public final class Segment implements TimedSegment {
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -35,16 +36,13 @@ public final class Segment implements TimedSegment {
   /** Appends may wait while a rebuild reads this much. */
   public static final int CATCH_UP_BYTES = 1 << 20;
 
-  /** Held to open, confirm or rebuild the indexes. Taken before the monitor, which appends need. */
-  private final Object indexLock = new Object();
-
   private final Setting setting;
   private final long baseOffset;
   private final LogFile log;
   private final TxnIndex aborted;
   private final CheckedBytes checked;
   private final SegmentBatches batches;
-  private final AtomicLong lostFrom = new AtomicLong(-1);
+  private final IndexUpkeep upkeep;
   private volatile int sizeBytes;
 
   /** The size at which the file last had no preallocated space. */
@@ -85,6 +83,7 @@ public final class Segment implements TimedSegment {
     this.aborted = new TxnIndex(setting.locate(baseOffset, SegmentFiles.TXN_INDEX));
     this.checked = new CheckedBytes(sizeBytes, setting.repairs(), this);
     this.batches = new SegmentBatches(this, checked);
+    this.upkeep = new IndexUpkeep(this, setting);
     this.sizeBytes = sizeBytes;
     this.releasedAtBytes = sizeBytes;
   }
@@ -174,22 +173,9 @@ public final class Segment implements TimedSegment {
   public long maxTimestamp() throws IOException {
     if (!indexes().isConfirmed()) {
       NonBlocking.check();
-      confirmByScanning();
+      upkeep.confirmByScanning();
     }
     return indexedMaxTimestamp();
-  }
-
-  private void confirmByScanning() throws IOException {
-    synchronized (indexLock) {
-      try (WalkWindow window = WalkWindow.borrow()) {
-        if (!indexes.isConfirmed()) {
-          indexes.confirmByScanning(sizeBytes, window);
-          writeSummary();
-        }
-      } catch (CorruptLogException damage) {
-        repairIndexes(damage);
-      }
-    }
   }
 
   /** For recovery, which rebuilds the transaction index after it has sealed the segment. */
@@ -199,7 +185,7 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  private synchronized void writeSummary() {
+  synchronized void writeSummary() {
     if (!isRetired) {
       indexes.writeSummary(sizeBytes, aborted.rightSum());
     }
@@ -319,7 +305,7 @@ public final class Segment implements TimedSegment {
 
   /** Truncates the file at a position, which is the end of a batch, and its indexes with it. */
   public void truncateTo(int position) throws IOException {
-    synchronized (indexLock) {
+    synchronized (upkeep) {
       SegmentIndexes whole = indexes();
       file().truncate(position);
       sizeBytes = position;
@@ -327,7 +313,7 @@ public final class Segment implements TimedSegment {
       try {
         use(whole.truncatedTo(file(), position));
       } catch (CorruptLogException damage) {
-        repairIndexes(damage);
+        upkeep.repairIndexes(damage);
       }
       if (!isActive) {
         seal();
@@ -451,7 +437,7 @@ public final class Segment implements TimedSegment {
     try {
       indexes().sync();
     } catch (CorruptLogException takenAway) {
-      repairIndexes(takenAway);
+      upkeep.repairIndexes(takenAway);
       indexes().sync();
     }
     aborted.sync(setting.repairs());
@@ -485,7 +471,7 @@ public final class Segment implements TimedSegment {
     }
   }
 
-  private void complete(SegmentIndexes sealed) throws IOException {
+  void complete(SegmentIndexes sealed) throws IOException {
     sealed.seal();
     sealed.writeIfPossible();
     sealed.writeSummary(sizeBytes, aborted.rightSum());
@@ -578,13 +564,13 @@ public final class Segment implements TimedSegment {
   }
 
   /** Replaces the indexes, and closes the handles of the old ones. */
-  private synchronized void use(SegmentIndexes fresh) {
+  synchronized void use(SegmentIndexes fresh) {
     closeIndexHandles();
     indexes = fresh;
     limitIndexHandles();
   }
 
-  private synchronized void closeIndexHandles() {
+  synchronized void closeIndexHandles() {
     if (indexes != null) {
       indexes.keep(Keep.NOTHING);
     }
@@ -605,52 +591,8 @@ public final class Segment implements TimedSegment {
     } catch (CorruptLogException damageOrAppend) {
       NonBlocking.check();
       window.forget();
-      return searchAlone(question, key, window);
+      return upkeep.searchAlone(question, key, window);
     }
-  }
-
-  /** Searches again, because an append or a rebuild in progress can make an entry look wrong. */
-  private int searchAlone(SegmentIndexes.Search question, long key, WalkWindow window)
-      throws IOException {
-    synchronized (indexLock) {
-      SegmentIndexes current = indexes();
-      try {
-        return searchBesideAppends(question, current, key, window);
-      } catch (CorruptLogException damage) {
-        repairIndexes(damage);
-      }
-      return searchBesideAppends(question, indexes, key, window);
-    }
-  }
-
-  /**
-   * An append adds its entries before it moves the end. So an entry is wrong only if no append has
-   * overlapped the search, or if it fails twice.
-   */
-  private int searchBesideAppends(
-      SegmentIndexes.Search question, SegmentIndexes current, long key, WalkWindow window)
-      throws IOException {
-    CorruptLogException earlier = null;
-    while (true) {
-      int logBytes = sizeBetweenAppends();
-      try {
-        return question.in(current, key, logBytes, window);
-      } catch (CorruptLogException found) {
-        boolean isRepeated =
-            earlier != null
-                && earlier.position() == found.position()
-                && earlier.file().equals(found.file());
-        if (isRepeated || sizeBetweenAppends() == logBytes) {
-          throw found;
-        }
-        earlier = found;
-        window.forget();
-      }
-    }
-  }
-
-  private synchronized int sizeBetweenAppends() {
-    return sizeBytes;
   }
 
   /** Call it before a walk whose length depends on the segment's size. */
@@ -678,70 +620,12 @@ public final class Segment implements TimedSegment {
       return known;
     }
     NonBlocking.check();
-    return openIndexes();
+    upkeep.open();
+    return indexes;
   }
 
-  private SegmentIndexes openIndexes() throws IOException {
-    synchronized (indexLock) {
-      try {
-        synchronized (this) {
-          if (indexes == null) {
-            SegmentIndexes opened = SegmentIndexes.open(setting, baseOffset, file(), sizeBytes);
-            opened.foundAbortsSum().ifPresent(aborted::expectSum);
-            use(opened);
-          }
-        }
-      } catch (CorruptLogException damage) {
-        repairIndexes(damage);
-      }
-      return indexes;
-    }
-  }
-
-  /** Rebuilds the indexes from the {@code .log}. Appends wait only for its last part. */
-  private void repairIndexes(CorruptLogException damage) throws IOException {
-    synchronized (indexLock) {
-      SegmentIndexes fresh = SegmentIndexes.inMemory(setting, baseOffset, file());
-      long end = baseOffset;
-      int from = 0;
-      beforeScan();
-      do {
-        requireInService();
-        int to = sizeBytes;
-        end = fresh.noteAll(batches.between(from, to)).orElse(end);
-        from = to;
-      } while (sizeBytes - from > CATCH_UP_BYTES);
-      synchronized (this) {
-        requireInService();
-        install(fresh, fresh.noteAll(batches.between(from, sizeBytes)).orElse(end), damage);
-      }
-    }
-  }
-
-  private void requireInService() throws NoSuchFileException {
-    if (isRetired) {
-      throw new NoSuchFileException(toString(), null, "the segment was deleted or replaced");
-    }
-  }
-
-  private void install(SegmentIndexes fresh, long endOffset, CorruptLogException damage)
-      throws IOException {
-    LostTail lost = isActive ? null : LostTail.keep(setting, baseOffset, sizeBytes, endOffset);
-    if (lost != null) {
-      lostFrom.set(lost.endOffset());
-    }
-    closeIndexHandles();
-    fresh.replaceFiles();
-    if (!isActive) {
-      complete(fresh);
-    }
-    use(fresh);
-    setting
-        .repairs()
-        .accept(
-            lost != null
-                ? lost.describe(this)
-                : damage.getMessage() + "; the indexes were rebuilt from the segment");
+  boolean hasIndexes() {
+    return indexes != null;
   }
 
   /**
@@ -749,7 +633,7 @@ public final class Segment implements TimedSegment {
    * once; otherwise -1.
    */
   public long takeLostTail() {
-    return lostFrom.getAndSet(-1);
+    return upkeep.takeLostTail();
   }
 
   @Override
