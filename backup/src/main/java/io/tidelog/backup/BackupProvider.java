@@ -37,7 +37,7 @@ public final class BackupProvider implements NodeFeature.Provider {
 
   @Override
   public void opened(LogStore store, ServerSettings settings) {
-    store.guardExpiry(new UncopiedRecords(store.surroundings(), settings));
+    store.expiry().guardWith(new UncopiedRecords(store.surroundings(), settings));
   }
 
   @Override

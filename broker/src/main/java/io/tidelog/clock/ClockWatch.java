@@ -78,7 +78,9 @@ public final class ClockWatch implements NodeFeature {
 
   public void start() {
     clocks.beginAsking();
-    node.store().retainBy(log -> retention.agreed(log.topicPartition().topic(), log.settings()));
+    node.store()
+        .expiry()
+        .retainBy(log -> retention.agreed(log.topicPartition().topic(), log.settings()));
     node.cache()
         .addListener((delta, image) -> {
           if (delta.clusterDelta() != null) {

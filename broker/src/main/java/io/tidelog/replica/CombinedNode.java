@@ -124,7 +124,7 @@ public final class CombinedNode implements Closeable {
     MetadataLog log = MetadataLog.open(store, around, settings);
     MetadataImage image = log.replay().image();
     publisher.start(image, log.replay().deleted());
-    store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
+    store.brokerEpoch().registeredAs(image.cluster().brokerEpoch(node.nodeId()));
     // The store uses the shared generator on other threads.
     RandomGenerator random = new SplittableRandom(around.random().nextLong());
     Controller controller =

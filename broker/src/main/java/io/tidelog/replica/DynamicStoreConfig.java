@@ -34,7 +34,7 @@ final class DynamicStoreConfig {
     Map<String, String> before = values;
     values = configs.serverValues(configs.altered(image));
     if (values.containsKey(ReplicationThrottle.MOVE_RATE) || !values.equals(before)) {
-      store.throttleMoves(ReplicationThrottle.moveRate(configs, image));
+      store.moves().limitTo(ReplicationThrottle.moveRate(configs, image));
     }
     if (values.equals(before)) {
       return;

@@ -64,11 +64,13 @@ public final class LogDirAssignments {
 
   /** Call it at startup, once the throttle of moves is in effect. */
   void restartInterruptedMoves() {
-    store.forEachInterruptedMove((partition, directory) -> {
-      if (!isCordoned(directory)) {
-        move(partition, directory);
-      }
-    });
+    store
+        .moves()
+        .forEachInterrupted((partition, directory) -> {
+          if (!isCordoned(directory)) {
+            move(partition, directory);
+          }
+        });
   }
 
   private void recordMove(TopicPartition partition) {
@@ -91,7 +93,7 @@ public final class LogDirAssignments {
 
   /** The moves in progress. */
   public Collection<MovingLog> moving() {
-    return store.moving();
+    return store.moves().running();
   }
 
   Optional<Uuid> directoryIdOf(TopicPartition partition) {

@@ -243,10 +243,12 @@ class KraftNode implements ClusterMember {
   public CombinedNode register(LogStore store, AccessControl access) throws IOException {
     List<Uuid> directoryIds =
         store.directories().stream().map(context.identity().directoryIds()::get).toList();
-    long previousEpoch = lacksDirectory(directoryIds) ? -1 : store.previousBrokerEpoch();
-    store.registeredAs(previousEpoch); // For a shutdown before the registration has succeeded.
+    long previousEpoch = lacksDirectory(directoryIds) ? -1 : store.brokerEpoch().previous();
+    store
+        .brokerEpoch()
+        .registeredAs(previousEpoch); // For a shutdown before the registration has succeeded.
     register(directoryIds, previousEpoch);
-    store.registeredAs(control.brokerEpoch());
+    store.brokerEpoch().registeredAs(control.brokerEpoch());
     wait.expect(quorum());
     warnOfSharedAddresses(wait.await(control.registered()));
     LOG.info(

@@ -85,7 +85,7 @@ class BackupInClusterTest {
           .get();
       producer.send(new ProducerRecord<>("orders", "one")).get();
       PartitionLog log = ordersOf(cluster, 3);
-      assertThat(cluster.broker(3).internals().store().mayExpire(log, 1)).isFalse();
+      assertThat(cluster.broker(3).internals().store().expiry().mayExpire(log, 1)).isFalse();
 
       Files.delete(store);
       await().until(() -> log.view().start() == 1);

@@ -79,7 +79,7 @@ class CompactedReplicationTest {
       assertThat(Verifier.verify(new NioDisk(), cluster.directory(3), VerifyOptions.batches()))
           .satisfies(report -> assertThat(report.isSound()).as("%s", report.findings()).isTrue());
       cluster.start(3);
-      assertThat(cluster.broker(3).internals().store().previousBrokerEpoch()).isNotNegative();
+      assertThat(cluster.broker(3).internals().store().brokerEpoch().previous()).isNotNegative();
       for (int id : cluster.ids()) {
         for (TopicPartition partition : BOTH) {
           assertThat(LogHealing.of(replica(id, partition).log()).ranges()).isEmpty();

@@ -155,7 +155,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     }
     BackupAgent agent = new BackupAgent(node, transactions, around, archive);
     agent.backup.startEpochsWith(new NewEpochs(node, around.platform()));
-    node.store().guardExpiry(agent.uncopied);
+    node.store().expiry().guardWith(agent.uncopied);
     agent.schedule(Math.min(STANDBY_MS, agent.intervalMs));
     return agent;
   }

@@ -64,7 +64,7 @@ public record StoppedHealing(
         StoppedDirectory.open(disk, directories, settings, true, clock, (kind, sentence) -> {})) {
       MetadataImage image = StoppedDirectory.imageOf(disk, store);
       NodeIdentity node = IdentityFiles.read(disk, directories, OptionalInt.empty()).orElseThrow();
-      store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
+      store.brokerEpoch().registeredAs(image.cluster().brokerEpoch(node.nodeId()));
       Claim own =
           new Claim(
               0, 0, node.clusterId(), node.nodeId(), "", true, Claim.directoriesOf(node, image));

@@ -136,7 +136,7 @@ public final class OfflineCredentials {
             .readOrCreate(settings.nodeId(), server.newClusterId());
     MetadataLog log = MetadataLog.open(store, around, server);
     MetadataImage image = log.replay().image();
-    store.registeredAs(image.cluster().brokerEpoch(node.nodeId()));
+    store.brokerEpoch().registeredAs(image.cluster().brokerEpoch(node.nodeId()));
     Controller controller =
         parts.add(
             new Controller(

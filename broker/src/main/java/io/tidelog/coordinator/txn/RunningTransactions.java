@@ -85,7 +85,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.settings = settings;
     this.executor = executor;
     this.topics = node.cache();
-    this.expiryMs = node.store()::expiryMs;
+    this.expiryMs = node.store().expiry()::nowMs;
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());

@@ -149,7 +149,7 @@ class SelfHealingTest {
   }
 
   private static boolean hasRegisteredAsClean(int id) {
-    return cluster.broker(id).internals().store().previousBrokerEpoch() >= 0;
+    return cluster.broker(id).internals().store().brokerEpoch().previous() >= 0;
   }
 
   private static void awaitAllInSyncAndOnline(String topic) {

@@ -27,15 +27,9 @@ final class BackgroundTasks {
   private final Supplier<Collection<PartitionLog>> logs;
   private final TaskFailures failures;
   private final RetentionPass retention;
-  private final Checkpoints checkpoints;
+  private final StoreCheckpoints checkpoints;
   private final LogSelection awaitingFlush;
   private final LogSelection largeUnflushed;
-
-  /** Writes the checkpoint files. */
-  @FunctionalInterface
-  interface Checkpoints {
-    void save() throws IOException;
-  }
 
   BackgroundTasks(
       Surroundings around,
@@ -43,7 +37,7 @@ final class BackgroundTasks {
       LogChanges changes,
       TaskFailures failures,
       RetentionPass retention,
-      Checkpoints checkpoints) {
+      StoreCheckpoints checkpoints) {
     this.around = around;
     this.logs = logs;
     this.failures = failures;
@@ -121,7 +115,7 @@ final class BackgroundTasks {
       }
     }
     try {
-      checkpoints.save();
+      checkpoints.saveMarked();
     } catch (IOException e) {
       around
           .events()

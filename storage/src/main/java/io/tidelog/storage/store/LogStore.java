@@ -8,15 +8,12 @@ import io.tidelog.storage.append.Validations;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.heal.DoubtedTransaction;
-import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.ids.TopicId;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.log.ClockCheck;
-import io.tidelog.storage.log.FinalFlush;
 import io.tidelog.storage.log.LogSurroundings;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.retention.FutureSegment;
-import io.tidelog.storage.runtime.ParallelWork;
 import io.tidelog.storage.runtime.QueuedLogger;
 import io.tidelog.storage.runtime.ThreadScheduler;
 import io.tidelog.storage.txn.Decisions;
@@ -27,17 +24,12 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -56,9 +48,6 @@ import java.util.function.ToLongFunction;
  */
 public final class LogStore implements Closeable {
   private static final int BACKGROUND_THREADS = 3;
-
-  /** Threads that overlap the fsyncs of creating or closing partitions; more gain little. */
-  private static final int MOST_WAITING_THREADS = 8;
 
   private final StoreSettings settings;
   private final Surroundings around;
@@ -80,11 +69,12 @@ public final class LogStore implements Closeable {
   private final BackgroundTasks backgroundTasks;
   private final FileCache fileCache;
   private final TaskFailures failures;
-  private volatile long previousBrokerEpoch = -1;
-  private volatile Function<PartitionLog, LogSettings> retention = PartitionLog::settings;
+  private final StoreCheckpoints checkpoints;
+  private final BrokerEpoch brokerEpoch;
+  private final Expiry expiry;
+  private final BulkSyncs bulk;
   private Function<String, Optional<Decisions>> decisions = topic -> Optional.empty();
   private boolean closed;
-  private volatile Optional<ExpiryGuard> expiryGuard = Optional.empty();
 
   private LogStore(
       StoreSettings settings,
@@ -119,7 +109,11 @@ public final class LogStore implements Closeable {
             settings);
     this.logSurroundings =
         new LogSurroundings(around.disk(), around.clock(), around.random(), validations, host);
-    this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
+    this.checkpoints = new StoreCheckpoints(directories, cleanOffsets);
+    this.brokerEpoch = new BrokerEpoch(settings, around.events(), health, directories);
+    this.expiry = new Expiry(logSurroundings);
+    this.bulk = new BulkSyncs(around, settings.recoveryThreads());
+    this.moves = new LogMoves(around, logSurroundings, directories, placing, cleanOffsets);
     this.compactor =
         new Compactor(
             around,
@@ -130,23 +124,10 @@ public final class LogStore implements Closeable {
             failures,
             moves::isMoving,
             this::enforceRetentionOf);
-    this.retentionPass =
-        new RetentionPass(
-            this::expiryMs,
-            this::retentionOf,
-            around,
-            space,
-            failures,
-            compactor::isRunning,
-            this::mayExpire);
+    this.retentionPass = new RetentionPass(expiry, around, space, failures, compactor::isRunning);
     this.backgroundTasks =
         new BackgroundTasks(
-            around,
-            this::partitions,
-            changes,
-            failures,
-            retentionPass,
-            this::saveMarkedCheckpoints);
+            around, this::partitions, changes, failures, retentionPass, checkpoints);
   }
 
   /**
@@ -181,29 +162,9 @@ public final class LogStore implements Closeable {
     return logSurroundings.host().clockCheck();
   }
 
-  /** The settings by which retention deletes from a log. They may keep more than its own. */
-  public LogSettings retentionOf(PartitionLog log) {
-    return retention.apply(log);
-  }
-
-  /** Replaces {@link #retentionOf}. */
-  public void retainBy(Function<PartitionLog, LogSettings> settingsOfLog) {
-    retention = settingsOfLog;
-  }
-
-  /** The time by which records and other state of this node expire now. */
-  public long expiryMs() {
-    return clockCheck().expiryMs(around.clock().millis());
-  }
-
-  /** Makes retention ask a guard before it deletes records. */
-  public void guardExpiry(ExpiryGuard guard) {
-    expiryGuard = Optional.of(guard);
-  }
-
-  /** See {@link ExpiryGuard#mayExpire}. */
-  public boolean mayExpire(PartitionLog log, long endOffset) {
-    return expiryGuard.map(guard -> guard.mayExpire(log, endOffset)).orElse(true);
+  /** The time, the settings and the guard by which records expire. */
+  public Expiry expiry() {
+    return expiry;
   }
 
   /** Keeps the directories locked even if other code in this process copies them. */
@@ -275,9 +236,9 @@ public final class LogStore implements Closeable {
       store.cleanOffsets.read();
       logs.values().forEach(changes::follow);
       if (settings.isInCluster()) {
-        store.openReplicas();
+        store.brokerEpoch.openReplicas(logs.values());
       }
-      store.refreshCheckpoints();
+      store.checkpoints.refresh(store.space);
       for (DataDirectory directory : directories) {
         directory.markInUse();
       }
@@ -292,28 +253,12 @@ public final class LogStore implements Closeable {
       around
           .scheduler()
           .every(
-              settings.replicas().orElseThrow().checkpointIntervalMs(), store::saveReplicaOffsets);
+              settings.replicas().orElseThrow().checkpointIntervalMs(),
+              store.checkpoints::saveReplicaOffsets);
     }
     store.compactor.goBy(settings.cleaner());
     store.space.lookFromNowOn(around.scheduler());
     return store;
-  }
-
-  private void openReplicas() throws IOException {
-    Set<Long> epochs = new HashSet<>();
-    for (DataDirectory directory : directories) {
-      epochs.add(directory.openReplicas());
-    }
-    boolean isWhole =
-        !health.hasOfflineDirectory()
-            && logs.values().stream()
-                .noneMatch(log -> log.isClosed() || !LogHealing.of(log).ranges().isEmpty());
-    previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
-    if (!isWhole) {
-      for (DataDirectory directory : directories) {
-        directory.markFsyncEpoch(-1);
-      }
-    }
   }
 
   private List<DataDirectory> online() {
@@ -322,7 +267,7 @@ public final class LogStore implements Closeable {
 
   private void failed(Path directory) {
     if (settings.isInCluster()) {
-      registeredAs(-1);
+      brokerEpoch.registeredAs(-1);
     }
     directories.stream().filter(each -> !each.isOnline()).forEach(DataDirectory::endCheckpoints);
     closeLogsIn(directory);
@@ -337,28 +282,6 @@ public final class LogStore implements Closeable {
         } catch (IOException closedAllTheSame) {
           // The failure of its directory has been reported.
         }
-      }
-    }
-  }
-
-  private void saveReplicaOffsets() {
-    for (DataDirectory directory : online()) {
-      try {
-        directory.saveReplicaOffsets();
-      } catch (IOException reportedWithTheOtherCheckpoints) {
-        // An old high watermark is safe, and the next run tries again.
-      }
-    }
-  }
-
-  private void refreshCheckpoints() throws IOException {
-    // A moved partition's new entries must be durable before its old ones are removed.
-    List<DataDirectory> adoptersFirst = new ArrayList<>(directories);
-    adoptersFirst.sort((a, b) -> Boolean.compare(b.hasAdopted(), a.hasAdopted()));
-    for (DataDirectory directory : adoptersFirst) {
-      directory.reportMissing();
-      if (directory.hasStaleCheckpoints()) {
-        space.payOrOwe(directory::rewriteCheckpoints);
       }
     }
   }
@@ -404,35 +327,8 @@ public final class LogStore implements Closeable {
     return failures.all();
   }
 
-  /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
-  public void registeredAs(long brokerEpoch) {
-    // An offline directory may be empty at the next startup, which must then count as a loss.
-    long epoch = settings.isInCluster() && health.hasOfflineDirectory() ? -1 : brokerEpoch;
-    directories.forEach(directory -> directory.registeredAs(epoch));
-    if (settings.isInCluster()) {
-      boolean isFsync = settings.replicas().orElseThrow().isFsync();
-      for (DataDirectory directory : online()) {
-        try {
-          directory.markFsyncEpoch(isFsync ? epoch : -1);
-        } catch (IOException e) {
-          around
-              .events()
-              .happened(
-                  StoreEvents.Kind.FAILED,
-                  "The broker epoch could not be saved, so a crash will count as a loss of data: "
-                      + e.getMessage());
-        }
-      }
-    }
-  }
-
-  /**
-   * The broker epoch to register with, by which the controller knows that the replicas have all the
-   * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
-   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1.
-   */
-  public long previousBrokerEpoch() {
-    return previousBrokerEpoch;
+  public BrokerEpoch brokerEpoch() {
+    return brokerEpoch;
   }
 
   /**
@@ -466,8 +362,8 @@ public final class LogStore implements Closeable {
       places.add(
           new NewPartitions.Placed(log, round.next(partition), starts.applyAsLong(partition)));
     }
-    new NewPartitions(around.disk(), logSurroundings, sharedSync())
-        .create(places, waitingThreads(places.size()))
+    new NewPartitions(around.disk(), logSurroundings, bulk.sharedSync())
+        .create(places, bulk.waitingThreads(places.size()))
         .forEach(this::serve);
     // A directory may have gone offline meanwhile.
     directories().stream().filter(health::isOffline).forEach(this::closeLogsIn);
@@ -477,15 +373,6 @@ public final class LogStore implements Closeable {
     decisions.apply(log.topicPartition().topic()).ifPresent(log.transactions()::syncDecisions);
     logs.put(log.topicPartition(), log);
     changes.follow(log);
-  }
-
-  private SharedSync sharedSync() {
-    return new SharedSync(around.disk(), around.platform(), settings.recoveryThreads());
-  }
-
-  /** A single recovery thread gives tests a deterministic order of disk calls. */
-  private int waitingThreads(int partitions) {
-    return settings.recoveryThreads() == 1 ? 1 : Math.min(partitions, MOST_WAITING_THREADS);
   }
 
   public Optional<PartitionLog> find(TopicPartition partition) {
@@ -523,17 +410,7 @@ public final class LogStore implements Closeable {
       throws IOException {
     decisions = ofTopic;
     partitions().forEach(this::serve);
-    // A killed process leaves records in the page cache, and a single node has committed them.
-    List<PartitionLog> unsynced =
-        partitions().stream()
-            .filter(log -> !log.isClosed() && !log.isReplica() && log.syncs().awaitsSync())
-            .toList();
-    try (ParallelWork work =
-        ParallelWork.start(around.platform(), waitingThreads(unsynced.size()))) {
-      for (PartitionLog log : unsynced) {
-        work.add(log.syncs()::flushHere);
-      }
-    }
+    bulk.flushUnsynced(partitions());
     for (DataDirectory directory : online()) {
       directory.markDecisions(coversTransactions);
     }
@@ -577,28 +454,13 @@ public final class LogStore implements Closeable {
     compactor.stop(partition);
   }
 
+  public LogMoves moves() {
+    return moves;
+  }
+
   /** Reports the compaction state of logs and compacts them on request. */
   public Compactor compactor() {
     return compactor;
-  }
-
-  /**
-   * Passes each move that the last shutdown or crash interrupted, with its target, to an action.
-   */
-  public void forEachInterruptedMove(BiConsumer<TopicPartition, Path> action) {
-    for (DataDirectory target : online()) {
-      target.interruptedMoves.forEach(partition -> action.accept(partition, target.path()));
-    }
-  }
-
-  /** The moves in progress. */
-  public Collection<MovingLog> moving() {
-    return moves.running();
-  }
-
-  /** Limits all moves together to a positive rate. */
-  public void throttleMoves(long bytesPerSecond) {
-    moves.throttle.limitTo((double) bytesPerSecond);
   }
 
   /**
@@ -697,14 +559,7 @@ public final class LogStore implements Closeable {
    */
   public void saveCheckpoints() throws IOException {
     online().forEach(DataDirectory::retestAll);
-    saveMarkedCheckpoints();
-  }
-
-  private void saveMarkedCheckpoints() throws IOException {
-    cleanOffsets.saveIfStale();
-    for (DataDirectory directory : online()) {
-      directory.saveCheckpoints();
-    }
+    checkpoints.saveMarked();
   }
 
   /** Makes the recovery point of one log durable. */
@@ -723,11 +578,11 @@ public final class LogStore implements Closeable {
     }
     closed = true;
     around.scheduler().close();
-    moves.close();
+    moves.suspend();
     compactor.close();
     try {
       locks.renew();
-      closeLogs();
+      bulk.close(partitions());
       cleanOffsets.saveIfStale();
       for (DataDirectory directory : online()) {
         directory.saveForShutdown();
@@ -738,36 +593,6 @@ public final class LogStore implements Closeable {
       locks.requireNoIntrusion();
     } finally {
       letGo();
-    }
-  }
-
-  /** Closes all logs in parallel, even if some fail. */
-  private void closeLogs() throws IOException {
-    List<FinalFlush> changed = new ArrayList<>();
-    for (PartitionLog log : partitions()) {
-      FinalFlush flush = new FinalFlush(log);
-      if (flush.isNeeded()) {
-        changed.add(flush);
-      }
-    }
-    sharedSync().attempt(changed, FinalFlush.SAVED_SYNCS);
-    changed.removeIf(flush -> !flush.isNeeded());
-    new SharedSync(around.disk(), around.platform(), waitingThreads(changed.size()))
-        .attemptWithFsyncs(changed);
-    Queue<IOException> failures = new ConcurrentLinkedQueue<>();
-    try (ParallelWork work = ParallelWork.start(around.platform(), waitingThreads(logs.size()))) {
-      for (PartitionLog log : partitions()) {
-        work.add(() -> {
-          try {
-            log.close();
-          } catch (IOException e) {
-            failures.add(e);
-          }
-        });
-      }
-    }
-    if (!failures.isEmpty()) {
-      throw failures.remove();
     }
   }
 

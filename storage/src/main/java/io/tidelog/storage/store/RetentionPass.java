@@ -20,8 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -36,13 +34,11 @@ final class RetentionPass {
   /** An active segment with deleted records is worth a roll from this size on. */
   private static final int MIN_ROLLED_BYTES = 4 << 20;
 
-  private final LongSupplier expiryMs;
-  private final Function<PartitionLog, LogSettings> retentionOf;
+  private final Expiry expiry;
   private final Surroundings around;
   private final DiskSpace space;
   private final TaskFailures failures;
   private final Predicate<PartitionLog> isBusy;
-  private final ExpiryGuard guard;
 
   /** The keys are weak, so an entry ends with its log. */
   private final Map<PartitionLog, FutureSegment> futureSegments =
@@ -52,16 +48,12 @@ final class RetentionPass {
    * @param isBusy whether a log is being compacted, so that retention has to wait
    */
   RetentionPass(
-      LongSupplier expiryMs,
-      Function<PartitionLog, LogSettings> retentionOf,
+      Expiry expiry,
       Surroundings around,
       DiskSpace space,
       TaskFailures failures,
-      Predicate<PartitionLog> isBusy,
-      ExpiryGuard guard) {
-    this.guard = guard;
-    this.expiryMs = expiryMs;
-    this.retentionOf = retentionOf;
+      Predicate<PartitionLog> isBusy) {
+    this.expiry = expiry;
     this.around = around;
     this.space = space;
     this.failures = failures;
@@ -101,8 +93,8 @@ final class RetentionPass {
     List<SegmentInfo> segments = log.segmentInfos();
     // Read after the segments, so that a concurrent deletion cannot make the log seem too large.
     long sizeBytes = log.sizeBytes();
-    long nowMs = expiryMs.getAsLong();
-    LogSettings settings = retentionOf.apply(log);
+    long nowMs = expiry.nowMs();
+    LogSettings settings = expiry.retentionOf(log);
     List<Verdict> condemned =
         Retention.deletable(segments, sizeBytes, view.offsets(), settings, nowMs);
     // By the wall clock: the time of expiration is behind while a new time waits.
@@ -124,7 +116,7 @@ final class RetentionPass {
     }
     while (count > 0
         && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET
-        && !guard.mayExpire(log, condemned.get(count - 1).endOffset())) {
+        && !expiry.mayExpire(log, condemned.get(count - 1).endOffset())) {
       count--;
     }
     // A lost range at a segment's end is newer than the segment, so it expires with the next one.

@@ -177,7 +177,7 @@ final class LogAndModel {
   /** Compacts all that may be, unless the log is on its way: of each key the latest stays. */
   void compact() throws IOException {
     background(0);
-    if (lab.store.moving().isEmpty()) {
+    if (lab.store.moves().running().isEmpty()) {
       long below =
           lab.store.compactor().outlook(Lab.ORDERS).orElseThrow().plan().firstUncleanableOffset();
       lab.compact();
@@ -210,7 +210,7 @@ final class LogAndModel {
   void move(int steps) throws IOException {
     Path now = log().directory().getParent();
     Path other = DIRECTORIES.get(now.equals(DIRECTORIES.get(0)) ? 1 : 0);
-    if (lab.store.moving().isEmpty()) {
+    if (lab.store.moves().running().isEmpty()) {
       lab.store.move(Lab.ORDERS, other, () -> {});
     }
     for (int step = 0; step < steps; step++) {

@@ -78,12 +78,12 @@ class MovedPartitionTest {
     two.scheduler.runNext();
     two.scheduler.runNext();
     two.scheduler.runNext();
-    assertThat(two.store.moving()).hasSize(1);
+    assertThat(two.store.moves().running()).hasSize(1);
   }
 
   private void requireAllIn(Path directory, long start, long end) throws IOException {
     assertThat(log.directory()).isEqualTo(directory.resolve("orders-0"));
-    assertThat(two.store.moving()).isEmpty();
+    assertThat(two.store.moves().running()).isEmpty();
     assertThat(log.view().start()).isEqualTo(start);
     assertThat(log.view().end()).isEqualTo(end);
     List<String> values = Lab.values(log);
@@ -100,13 +100,13 @@ class MovedPartitionTest {
   @Test
   void a_throttled_move_waits_until_the_limit_is_raised() throws IOException {
     append(20);
-    two.store.throttleMoves(1);
+    two.store.moves().limitTo(1);
     two.moveTo(TwoDirectories.SECOND);
     two.clock.advanceMs(1000);
     two.scheduler.runDue();
-    assertThat(two.store.moving()).hasSize(1);
+    assertThat(two.store.moves().running()).hasSize(1);
 
-    two.store.throttleMoves(Long.MAX_VALUE);
+    two.store.moves().limitTo(Long.MAX_VALUE);
     two.clock.advanceMs(1000);
     two.scheduler.runDue();
 
@@ -167,22 +167,23 @@ class MovedPartitionTest {
     append(20);
     two.scheduler.runDue();
     begin();
-    assertThat(two.store.moving())
+    assertThat(two.store.moves().running())
         .containsExactly(new MovingLog(Lab.ORDERS, TwoDirectories.SECOND, 0, 20));
     two.scheduler.runNext();
     two.scheduler.runNext();
-    MovingLog first = two.store.moving().iterator().next();
+    MovingLog first = two.store.moves().running().iterator().next();
     assertThat(first.copiedBytes()).isEqualTo(log.segmentInfos().get(0).sizeBytes());
     assertThat(first.offsetLag()).isEqualTo(20 - log.segmentInfos().get(1).baseOffset());
     append(1);
-    assertThat(two.store.moving().iterator().next().offsetLag()).isEqualTo(first.offsetLag() + 1);
+    assertThat(two.store.moves().running().iterator().next().offsetLag())
+        .isEqualTo(first.offsetLag() + 1);
   }
 
   @Test
   void what_is_appended_meanwhile_comes_along() throws IOException {
     append(10);
     begin();
-    while (!two.store.moving().isEmpty() && log.view().end() < 40) {
+    while (!two.store.moves().running().isEmpty() && log.view().end() < 40) {
       append(1);
       two.scheduler.runNext();
     }
@@ -284,7 +285,7 @@ class MovedPartitionTest {
     append(20);
     beginAndCopySome();
     two.store.move(Lab.ORDERS, TwoDirectories.FIRST, () -> {});
-    assertThat(two.store.moving()).isEmpty();
+    assertThat(two.store.moves().running()).isEmpty();
     begin();
     two.scheduler.runNext();
     reopen();
@@ -301,7 +302,7 @@ class MovedPartitionTest {
     append(20);
     beginAndCopySome();
     begin();
-    assertThat(two.store.moving()).hasSize(1);
+    assertThat(two.store.moves().running()).hasSize(1);
     two.scheduler.runDue();
     requireAllIn(TwoDirectories.SECOND, 0, 20);
   }
@@ -313,7 +314,7 @@ class MovedPartitionTest {
     two.store.delete(Lab.ORDERS);
     two.scheduler.advanceMs(1_000);
     assertThat(two.folders()).isEmpty();
-    assertThat(two.store.moving()).isEmpty();
+    assertThat(two.store.moves().running()).isEmpty();
     log = two.orders();
     append(1);
     requireAllIn(TwoDirectories.FIRST, 0, 1);

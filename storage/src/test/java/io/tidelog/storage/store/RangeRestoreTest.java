@@ -145,7 +145,7 @@ class RangeRestoreTest {
     try (Replica copy = Replica.open(disk, DATA, configs)) {
       LogReplica.of(copy.log).becomeFollower(5);
       copy.copy(healthy, 5);
-      copy.store.registeredAs(8);
+      copy.store.brokerEpoch().registeredAs(8);
     }
     loss.happen(disk);
     return disk;
@@ -167,15 +167,15 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), loss, SMALL);
 
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      assertThat(replica.store.previousBrokerEpoch())
+      assertThat(replica.store.brokerEpoch().previous())
           .isEqualTo(loss == Loss.FLIPPED_BYTES ? 8 : -1);
       restoreAndCompare(replica);
-      replica.store.registeredAs(9);
+      replica.store.brokerEpoch().registeredAs(9);
     }
 
     assertThat(Verifier.verify(disk, DATA, VerifyOptions.deep()).findings()).isEmpty();
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      assertThat(replica.store.previousBrokerEpoch()).isEqualTo(9);
+      assertThat(replica.store.brokerEpoch().previous()).isEqualTo(9);
       restoreAndCompare(replica);
       assertThat(replica.events).isEmpty();
     }

@@ -377,7 +377,7 @@ class ReplicaLogTest {
     Replica cached = Replica.open(disk, ONE, Map.of());
     Replica synced = Replica.inFsyncMode(disk, TWO);
     for (Replica each : List.of(cached, synced)) {
-      each.store.registeredAs(7);
+      each.store.brokerEpoch().registeredAs(7);
       LogReplica.of(each.log).becomeLeader(0);
       Lab.append(each.log, START_MS, "never synced");
       each.commitAll(0);
@@ -400,8 +400,8 @@ class ReplicaLogTest {
   void the_broker_epoch_survives_a_crash_only_in_fsync_mode() throws IOException {
     Replica cached = Replica.open(disk, ONE, Map.of());
     Replica synced = Replica.inFsyncMode(disk, TWO);
-    cached.store.registeredAs(11);
-    synced.store.registeredAs(12);
+    cached.store.brokerEpoch().registeredAs(11);
+    synced.store.brokerEpoch().registeredAs(12);
     LogReplica.of(synced.log).becomeLeader(1);
     Lab.append(synced.log, START_MS, "a");
     assertThat(synced.log.syncs().durableEnd()).isZero();
@@ -412,13 +412,13 @@ class ReplicaLogTest {
     SimDisk after = disk.crash(1);
     try (Replica one = Replica.open(after, ONE, Map.of());
         Replica two = Replica.inFsyncMode(after, TWO)) {
-      assertThat(one.store.previousBrokerEpoch()).isEqualTo(-1);
-      assertThat(two.store.previousBrokerEpoch()).isEqualTo(12);
+      assertThat(one.store.brokerEpoch().previous()).isEqualTo(-1);
+      assertThat(two.store.brokerEpoch().previous()).isEqualTo(12);
       assertThat(Lab.values(two.log)).containsExactly("a");
-      one.store.registeredAs(13);
+      one.store.brokerEpoch().registeredAs(13);
     }
     try (Replica one = Replica.open(after, ONE, Map.of())) {
-      assertThat(one.store.previousBrokerEpoch()).isEqualTo(13);
+      assertThat(one.store.brokerEpoch().previous()).isEqualTo(13);
     }
   }
 

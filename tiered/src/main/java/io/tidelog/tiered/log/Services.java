@@ -164,7 +164,7 @@ final class Services implements Closeable {
 
   /** The time by which segments expire. */
   long expiryMs() {
-    return node.store().expiryMs();
+    return node.store().expiry().nowMs();
   }
 
   /** Work may start until it is a second ahead of its quota. */

@@ -242,7 +242,7 @@ final class TieredLog {
             view.offsets(),
             LogTier.segmentsOf(view),
             view.sizeBytes(),
-            services.node.store().retentionOf(log),
+            services.node.store().expiry().retentionOf(log),
             policy,
             lineage,
             Services.isSole(log) && awaited.isEmpty(),
@@ -300,7 +300,7 @@ final class TieredLog {
     if (isTiered && role.isStillLeader() && !isRestoring) {
       Optional<Verdict> expired =
           plan(log.view(), lineage, policy)
-              .expired(end -> services.node.store().mayExpire(log, end));
+              .expired(end -> services.node.store().expiry().mayExpire(log, end));
       expired.ifPresent(last -> log.logStart().plan(last.endOffset()));
       if (expired.isPresent() && log.logStart().hasPlan()) {
         // The queued partitions plan first, and share the write of the checkpoint.
