@@ -25,8 +25,14 @@ copy_sources_for_lint() {
   done
 }
 
-# A file that has only moved is not new.
-files_added_since() { git diff --name-only --find-renames -l0 --diff-filter=A "$1" && git ls-files --others --exclude-standard; }
+# A file that has moved is not new. It keeps its module and its name, or Git finds it by its contents.
+files_added_since() {
+  { git diff --name-only --find-renames -l0 --diff-filter=A "$1" && git ls-files --others --exclude-standard; } |
+    DELETED=$(git diff --name-only --no-renames --diff-filter=D "$1") awk '
+      function name_of(file) { sub(/\/java\/.*\//, "/", file); return file }
+      BEGIN { split(ENVIRON["DELETED"], files, "\n"); for (i in files) has_moved[name_of(files[i])] = 1 }
+      !(name_of($0) in has_moved)'
+}
 
 # NullAway checks only classes with @NullMarked. Each product file that is newer than this commit needs the annotation.
 last_unmarked_commit=3281d3f65aa2

@@ -89,8 +89,7 @@ public final class ConfigRules {
       ConfigLookup.Altered altered = lookup.altered(image.configs(), broker, wanted);
       Map<String, String> before = lookup.serverValues(lookup.altered(image.configs()));
       Map<String, String> after = lookup.serverValues(altered);
-      Limits atStartup = Limits.of(lookup.startupSettings(), Platform.SYSTEM);
-      ThreadCounts.checkChange(before, after, atStartup.descriptors());
+      ThreadCounts.checkChange(before, after, Limits.descriptorsAtStartup(lookup.startupSettings()));
       if (BrokerConfigDef.namesIn(Setting.Section.CLEANER).stream()
           .anyMatch(name -> differs(name, before, after))) {
         checkCleaner(CleanerConfigs.settings(after));

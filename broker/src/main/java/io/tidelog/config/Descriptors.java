@@ -51,7 +51,7 @@ public final class Descriptors {
       ServerSettings settings, SystemLimits system, long connectionsInHeap, long segmentsInHeap) {
     this.settings = settings;
     limit = Math.min(system.fileDescriptors(), Integer.MAX_VALUE);
-    long directories = entries("log.dirs") + entries("log.dir");
+    long directories = (long) entries("log.dirs") + entries("log.dir");
     shared =
         limit
             - Math.max(USUALLY_OPEN, system.openDescriptors())

@@ -241,6 +241,7 @@ final class OrdinaryDay {
       findings =
           found.problems().stream()
               .filter(finding -> tails.values().stream().noneMatch(tail -> tail.explains(finding)))
+              .filter(finding -> !WrongClock.explains(sim, finding))
               .toList();
       surveyedMs = startMs;
       if (found.facts().hanging() != null) {

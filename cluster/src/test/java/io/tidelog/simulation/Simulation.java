@@ -358,7 +358,7 @@ final class Simulation {
         () -> "health to find nothing, but it reports " + operator.report,
         () ->
             operator.surveyedMs >= sinceMs
-                && operator.report.problems().isEmpty()
+                && operator.report.problems().stream().allMatch(one -> WrongClock.explains(this, one))
                 && !health.hasUnnamedSkip());
   }
 

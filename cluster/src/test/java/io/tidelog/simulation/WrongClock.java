@@ -1,5 +1,9 @@
 package io.tidelog.simulation;
 
+import io.tidelog.storage.view.SegmentInfo;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.util.Objects;
 import io.tidelog.health.Finding;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +30,30 @@ final class WrongClock {
   /** Whether a seed has this fault. */
   static boolean isDrawnBy(long seed) {
     return new SplittableRandom(seed ^ 0xC10C).nextInt(5) == 0;
+  }
+
+  /** Whether retention stops at a timestamp that the wrong clock has left in the named topics. */
+  static boolean explains(Simulation sim, Finding finding) {
+    return finding.kind() == Finding.Kind.FUTURE_TIMESTAMP
+        && sim.scenario.has(Scenario.Extra.WRONG_CLOCK)
+        && finding.topics().stream().allMatch(topic -> hasFutureTimestamp(sim, topic));
+  }
+
+  private static boolean hasFutureTimestamp(Simulation sim, String topic) {
+    return sim.partitions.stream()
+        .filter(partition -> partition.topic.name().equals(topic))
+        .flatMap(partition -> sim.machines.stream().map(machine -> machine.log(partition)))
+        .filter(Objects::nonNull)
+        .flatMap(log -> log.segmentInfos().stream())
+        .anyMatch(segment -> maxTimestamp(segment) > sim.events.clock.millis());
+  }
+
+  private static long maxTimestamp(SegmentInfo segment) {
+    try {
+      return segment.maxTimestamp();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   void start() {
