@@ -92,9 +92,9 @@ record Segments(Path directory, int count, int batches, int valueBytes, int inde
         bytes.putInt(RecordBatch.CRC_AT, (int) batch.computeCrc());
         run.put(bytes.array());
       }
-      segment.writeAhead(run.flip().duplicate());
+      segment.writePastEnd(run.flip().duplicate());
       for (int at = 0; at < run.limit(); at += batch.sizeBytes()) {
-        segment.note(RecordBatch.at(run, at));
+        segment.index(RecordBatch.at(run, at));
       }
     }
     segment.syncLog();

@@ -176,13 +176,13 @@ public final class LogAppender {
     Segment active = state.view().active();
     try {
       if (run != null) {
-        active.writeAhead(run.batches());
+        active.writePastEnd(run.batches());
       }
       for (int i = from; i < to; i++) {
         if (offers[i].isPending()) {
           RecordBatch batch = offers[i].batch();
           if (run != null) {
-            active.note(batch);
+            active.index(batch);
           } else {
             active.append(batch);
           }
@@ -531,9 +531,9 @@ public final class LogAppender {
   private void writeFetched(Segment active, List<RecordBatch> run) throws IOException {
     beginWrite(state.nowMs());
     try {
-      active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
+      active.writePastEnd(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
       for (RecordBatch batch : run) {
-        active.note(batch);
+        active.index(batch);
         publishBatch(batch, null);
       }
     } catch (IOException | RuntimeException e) {

@@ -47,7 +47,7 @@ final class Rescan implements SoundWalk.Trust {
         damage.add(last);
         last = null;
       }
-      indexes.note(walk.batch(), walk.position());
+      indexes.add(walk.batch(), walk.position());
       checked.saw(walk.batch());
       visitor.visit(walk);
       nextOffset = walk.batch().nextOffset();

@@ -237,11 +237,11 @@ public final class Segment implements TimedSegment {
   public void append(RecordBatch batch) throws IOException {
     cutFailedWrite();
     file().write(bytesOf(batch), sizeBytes);
-    note(batch);
+    index(batch);
   }
 
-  /** Writes batches past the end, in one call. They are appended as each is {@link #note}d. */
-  public void writeAhead(List<RecordBatch> run) throws IOException {
+  /** Writes batches past the end, in one call. Each is appended by {@link #index}. */
+  public void writePastEnd(List<RecordBatch> run) throws IOException {
     ByteBuffer[] bytes = new ByteBuffer[run.size()];
     Arrays.setAll(bytes, i -> bytesOf(run.get(i)));
     cutFailedWrite();
@@ -249,7 +249,7 @@ public final class Segment implements TimedSegment {
   }
 
   /** The same for batches that are adjacent in a buffer. */
-  public void writeAhead(ByteBuffer batches) throws IOException {
+  public void writePastEnd(ByteBuffer batches) throws IOException {
     cutFailedWrite();
     file().write(batches, sizeBytes);
   }
@@ -258,12 +258,12 @@ public final class Segment implements TimedSegment {
     return batch.buffer().slice(batch.position(), batch.sizeBytes());
   }
 
-  /** Moves the end past the batch that was written there. */
-  public void note(RecordBatch batch) throws IOException {
+  /** Adds the batch that was written at the end to the indexes, and moves the end past it. */
+  public void index(RecordBatch batch) throws IOException {
     indexes(); // Not under the monitor, because opening them takes the index lock.
     checked.saw(batch);
     synchronized (this) {
-      indexes.note(batch, sizeBytes);
+      indexes.add(batch, sizeBytes);
       if (sizeBytes == 0) {
         firstTimestamp = batch.maxTimestamp();
       }

@@ -71,7 +71,7 @@ public final class SegmentDraft implements Closeable {
     log.write(batches.duplicate(), sizeBytes);
     for (int at = batches.position(); at < batches.limit(); ) {
       RecordBatch batch = RecordBatch.at(batches, at);
-      indexes.note(batch, sizeBytes + at - batches.position());
+      indexes.add(batch, sizeBytes + at - batches.position());
       at += batch.sizeBytes();
     }
     sizeBytes += bytes;

@@ -165,7 +165,7 @@ final class SegmentIndexes {
   OptionalLong noteAll(SoundWalk walk) throws IOException {
     OptionalLong end = OptionalLong.empty();
     while (walk.next()) {
-      note(walk.batch(), walk.position());
+      add(walk.batch(), walk.position());
       end = OptionalLong.of(walk.batch().nextOffset());
     }
     return end;
@@ -180,7 +180,7 @@ final class SegmentIndexes {
   }
 
   /** Indexes a batch that starts at a position, if an entry is due. A failure records nothing. */
-  void note(RecordBatch batch, int position) throws IOException {
+  void add(RecordBatch batch, int position) throws IOException {
     boolean isLatest = batch.maxTimestamp() > maxTimestamp;
     long latest = isLatest ? batch.maxTimestamp() : maxTimestamp;
     long offsetOfLatest = isLatest ? batch.lastOffset() : offsetOfMaxTimestamp;

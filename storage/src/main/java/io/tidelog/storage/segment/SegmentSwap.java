@@ -89,7 +89,7 @@ public final class SegmentSwap {
       SoundWalk walk =
           SoundWalk.over(log, new SoundWalk.Reading(kept, SoundWalk.Trust.ALL, damage -> {}));
       while (walk.next()) {
-        indexes.note(walk.batch(), walk.position());
+        indexes.add(walk.batch(), walk.position());
       }
       indexes.seal();
       indexes.sync();

@@ -54,9 +54,9 @@ public final class IndexedSegments implements AutoCloseable {
             writer.begin().baseOffset(offset).append(FIRST_MS + offset, null, null).finish();
         all.put(batch.buffer().slice(batch.position(), batchBytes));
       }
-      segment.writeAhead(all.flip().duplicate());
+      segment.writePastEnd(all.flip().duplicate());
       for (int at = 0; at < all.limit(); at += batchBytes) {
-        segment.note(RecordBatch.at(all, at));
+        segment.index(RecordBatch.at(all, at));
       }
     }
     segments.add(segment);
