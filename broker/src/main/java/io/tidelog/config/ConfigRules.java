@@ -1,6 +1,5 @@
 package io.tidelog.config;
 
-import io.tidelog.storage.runtime.Platform;
 import io.tidelog.storage.store.CleanerSettings;
 import java.util.Map;
 import java.util.Objects;
@@ -89,7 +88,8 @@ public final class ConfigRules {
       ConfigLookup.Altered altered = lookup.altered(image.configs(), broker, wanted);
       Map<String, String> before = lookup.serverValues(lookup.altered(image.configs()));
       Map<String, String> after = lookup.serverValues(altered);
-      ThreadCounts.checkChange(before, after, Limits.descriptorsAtStartup(lookup.startupSettings()));
+      ThreadCounts.checkChange(
+          before, after, Limits.descriptorsAtStartup(lookup.startupSettings()));
       if (BrokerConfigDef.namesIn(Setting.Section.CLEANER).stream()
           .anyMatch(name -> differs(name, before, after))) {
         checkCleaner(CleanerConfigs.settings(after));

@@ -82,7 +82,9 @@ public final class Limits {
         new Limit.Reporting(LoggerFactory.getLogger(Limits.class)::warn, platform::nanoTime));
   }
 
-  /** How a broker in this process has divided its descriptors, if it started with these settings. */
+  /**
+   * How a broker in this process has divided its descriptors, if it started with these settings.
+   */
   static Descriptors descriptorsAtStartup(ServerSettings settings) {
     Limit.Reporting silent = new Limit.Reporting(_ -> {}, () -> 0);
     return new Limits(settings, SystemLimits.ofThisProcess(), silent).descriptors;

@@ -63,8 +63,8 @@ public final class Leader {
    * Makes a replica the leader in the epoch of the given state.
    *
    * @param minIsr min.insync.replicas, before it is capped
-   * @throws io.tidelog.storage.log.FencedLogException the replica has had another role in this epoch or a
-   *     later one
+   * @throws io.tidelog.storage.log.FencedLogException the replica has had another role in this
+   *     epoch or a later one
    */
   public static Leader begin(
       PartitionLog log, int nodeId, PartitionRegistration state, int minIsr, LeaderHost host) {

@@ -358,7 +358,8 @@ final class Simulation {
         () -> "health to find nothing, but it reports " + operator.report,
         () ->
             operator.surveyedMs >= sinceMs
-                && operator.report.problems().stream().allMatch(one -> WrongClock.explains(this, one))
+                && operator.report.problems().stream()
+                    .allMatch(one -> WrongClock.explains(this, one))
                 && !health.hasUnnamedSkip());
   }
 

@@ -1,12 +1,12 @@
 package io.tidelog.simulation;
 
-import io.tidelog.storage.view.SegmentInfo;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.util.Objects;
 import io.tidelog.health.Finding;
+import io.tidelog.storage.view.SegmentInfo;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /**

@@ -252,7 +252,8 @@ public final class RestoredMetadata {
     for (String leftOver : disk.list(directory.path())) {
       disk.delete(directory.path().resolve(leftOver));
     }
-    new io.tidelog.storage.checkpoint.PartitionMetadata(disk, directory.path()).write(TopicId.METADATA);
+    new io.tidelog.storage.checkpoint.PartitionMetadata(disk, directory.path())
+        .write(TopicId.METADATA);
     SnapshotWriter.write(
         directory, around.clock(), new SnapshotName(1, 1), imageOf(all), Quorum.UNKNOWN);
     directory.createEmptyLog(1);

@@ -12,8 +12,10 @@ class LockWaitsTest {
     String loop = "java/lang/Thread.run;io/tidelog/net/Loop.run;";
     List<String> stacks =
         List.of(
-            loop + "io/tidelog/storage/log/PartitionLog.append;jdk/internal/misc/Unsafe.park;Sync_[i] 3",
-            loop + "Other.call;io/tidelog/storage/log/PartitionLog.append;io/tidelog/storage/log/Lock_[i] 2",
+            loop
+                + "io/tidelog/storage/log/PartitionLog.append;jdk/internal/misc/Unsafe.park;Sync_[i] 3",
+            loop
+                + "Other.call;io/tidelog/storage/log/PartitionLog.append;io/tidelog/storage/log/Lock_[i] 2",
             "java/lang/Thread.run;io/tidelog/storage/log/Flusher.flush;java.lang.Object_[i] 9");
 
     assertThat(LockWaits.byPlace(stacks)).isEqualTo(Map.of("PartitionLog.append", 5L));

@@ -80,7 +80,8 @@ public final class LogCompaction implements Closeable {
    * Runs one step.
    *
    * @param maxBytes about how many bytes to read
-   * @throws io.tidelog.storage.scan.CorruptLogException a batch is corrupt; names the file and position
+   * @throws io.tidelog.storage.scan.CorruptLogException a batch is corrupt; names the file and
+   *     position
    * @throws LogChangedException the log was truncated or lost segments meanwhile; start over
    * @throws io.tidelog.storage.log.LogClosedException the log is closed or has failed
    */

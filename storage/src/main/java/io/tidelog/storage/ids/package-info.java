@@ -1,5 +1,6 @@
 /**
- * Job: the names that all other packages use: partitions, topic ids, ranges of offsets, and the files of a segment.
+ * Job: the names that all other packages use: partitions, topic ids, ranges of offsets, and the
+ * files of a segment.
  *
  * <p>Start reading at: {@link io.tidelog.storage.ids.TopicPartition}.
  *

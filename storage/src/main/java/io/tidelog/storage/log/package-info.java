@@ -23,20 +23,24 @@
  * <ul>
  *   <li><b>An append.</b> {@code PartitionLog.append} wraps its batch in an {@link
  *       io.tidelog.storage.append.Offer}, which also carries the result. {@code
- *       LogAppender.appendOffers} validates it without a lock: {@code record.BatchValidator} checks the CRC and the records. Under the append lock, {@code
- *       writeRun} lets {@code Admission} check the leader epoch and the producer, assigns the
- *       offsets and writes to the active segment, which adds the batch to its indexes. Then {@code LogState.publish} installs a view
+ *       LogAppender.appendOffers} validates it without a lock: {@code record.BatchValidator} checks
+ *       the CRC and the records. Under the append lock, {@code writeRun} lets {@code Admission}
+ *       check the leader epoch and the producer, assigns the offsets and writes to the active
+ *       segment, which adds the batch to its indexes. Then {@code LogState.publish} installs a view
  *       with the new log end offset. On a single node that view has the new high watermark too,
  *       unless that must wait for a sync.
  *   <li><b>A sync.</b> With fsync durability, {@code LogAppender.afterAppend} requests a flush from
  *       {@code LogSyncs}. All appends that arrive before it begins share it. {@code
  *       LogSyncs.runFlush} calls {@code LogState.syncAndCommit}, in which {@code Flusher} syncs the
- *       segment. After a roll, {@code syncRecordsAhead} first syncs only the records. A single node then publishes the new high watermark, which acknowledges the
- *       records. In a cluster, the leader does that when the in-sync replicas have them too.
+ *       segment. After a roll, {@code syncRecordsAhead} first syncs only the records. A single node
+ *       then publishes the new high watermark, which acknowledges the records. In a cluster, the
+ *       leader does that when the in-sync replicas have them too.
  *   <li><b>A read.</b> {@code PartitionLog.read} calls {@code query}, which takes the current view
- *       from {@code LogState}. {@code Healing.read} limits the read to the next lost range, if there is one. {@code LogReader} finds the segment in that view, pins its file, asks {@code SegmentBatches.positionOf} for the batch, and
- *       returns a {@link io.tidelog.storage.view.LogSlice} of the published bytes. If the segment
- *       has left the log meanwhile, {@code query} starts again on the next view.
+ *       from {@code LogState}. {@code Healing.read} limits the read to the next lost range, if
+ *       there is one. {@code LogReader} finds the segment in that view, pins its file, asks {@code
+ *       SegmentBatches.positionOf} for the batch, and returns a {@link
+ *       io.tidelog.storage.view.LogSlice} of the published bytes. If the segment has left the log
+ *       meanwhile, {@code query} starts again on the next view.
  *   <li><b>A roll.</b> If the active segment is full or old, {@code writeRun} first calls {@code
  *       LogAppender.roll}. That completes the indexes, writes a producer snapshot, and publishes a
  *       view with a new, empty segment. {@code LogSyncs} then runs {@code LogState.sync} in the

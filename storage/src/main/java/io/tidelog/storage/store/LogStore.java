@@ -399,8 +399,8 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * Makes the logs {@linkplain Decisions sync their decisions}. A broker calls it
-   * once, before the first append.
+   * Makes the logs {@linkplain Decisions sync their decisions}. A broker calls it once, before the
+   * first append.
    *
    * @param ofTopic the decisions in a topic of this name; empty to sync none
    * @param coversTransactions whether they include all decisions of transactions

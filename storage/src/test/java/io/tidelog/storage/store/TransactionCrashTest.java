@@ -172,7 +172,8 @@ class TransactionCrashTest {
   private static void readsAgree(PartitionLog log, FullReplay replay) throws IOException {
     for (long offset = log.view().start(); offset < log.view().stable(); offset++) {
       for (int maxBytes : new int[] {1, 100_000}) {
-        io.tidelog.storage.view.LogSlice slice = log.read(offset, maxBytes, ReadUpTo.LAST_STABLE_OFFSET);
+        io.tidelog.storage.view.LogSlice slice =
+            log.read(offset, maxBytes, ReadUpTo.LAST_STABLE_OFFSET);
         java.nio.ByteBuffer bytes = java.nio.ByteBuffer.allocate(slice.sizeBytes());
         slice.read(bytes, 0);
         slice.release();
