@@ -53,7 +53,7 @@ class HungSyncsTest {
           for (int request = 0; request < IN_FLIGHT; request++) {
             producer.wire().send(producer.produceRequest(topic, 0, Batches.of("small")));
           }
-          long appended = 1L + (i + 1) * IN_FLIGHT;
+          long appended = 1 + (i + 1L) * IN_FLIGHT;
           await(() -> bulk.view().end() == appended);
           producer.wire().send(producer.produceRequest(topic, 0, Batches.of(LARGE)));
         }

@@ -67,7 +67,7 @@ final class OldBrokers implements TopicsListener {
         image.cluster().brokers().values().stream()
             .filter(now -> before.get(now.id()) == null || before.get(now.id()).fenced())
             .toList();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         among(returned)
             .thenAccept(old ->
                 old.forEach(id ->

@@ -129,7 +129,10 @@ public final class LogTransactions {
 
   /** Whether the topic's owner has declared decisions. */
   boolean hasOwnDecisions() {
-    return log.appender().decisions().orElse(Decisions.ABORT_MARKERS) != Decisions.ABORT_MARKERS;
+    return !log.appender()
+        .decisions()
+        .orElse(Decisions.ABORT_MARKERS)
+        .equals(Decisions.ABORT_MARKERS);
   }
 
   /** This elected replica now ends where another one did after a crash. */
