@@ -29,9 +29,9 @@ class ChurnTest {
 
   private static final Set<String> CLASSES_OF_A_ROUND =
       Set.of(
-          "io.tidelog.log.PartitionLog",
-          "io.tidelog.segment.Segment",
-          "io.tidelog.producer.ProducerState",
+          "io.tidelog.storage.log.PartitionLog",
+          "io.tidelog.storage.segment.Segment",
+          "io.tidelog.storage.producer.ProducerState",
           "io.tidelog.replica.Topic",
           "io.tidelog.metrics.TopicTraffic",
           "io.tidelog.handler.fetch.FetchedPartition",

@@ -46,7 +46,8 @@ public final class LossTimes {
   /** Adds ranges, durably. */
   public void add(List<OffsetRange> ranges, Instant time) throws IOException {
     List<Entry> entries = new ArrayList<>(read());
-    ranges.forEach(range -> entries.add(new Entry(range, time.toEpochMilli())));
+    ranges.forEach(
+        range -> entries.add(new Entry(LostOffsets.checked(range), time.toEpochMilli())));
     lines.write(entries);
   }
 

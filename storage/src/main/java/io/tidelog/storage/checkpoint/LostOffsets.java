@@ -55,7 +55,7 @@ public final class LostOffsets {
         new OffsetRange(CheckpointLines.offset(fields[0]), CheckpointLines.offset(fields[1])));
   }
 
-  private static OffsetRange checked(OffsetRange range) {
+  static OffsetRange checked(OffsetRange range) {
     if (range.start() < 0 || range.start() == range.end()) {
       throw new IllegalArgumentException(
           "Invalid offset range: " + range.start() + " to " + range.end());

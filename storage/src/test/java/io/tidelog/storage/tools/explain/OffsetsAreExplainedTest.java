@@ -164,7 +164,7 @@ class OffsetsAreExplainedTest {
     Lookup.Steps lookup = at(6).steps().orElseThrow();
     assertThat(lookup.usedEntry()).isGreaterThanOrEqualTo(0);
     assertThat(lookup.from()).isPositive();
-    assertThat(at(6).position() - lookup.from()).isLessThan(at(6).position());
+    assertThat(at(6).position()).isGreaterThanOrEqualTo(lookup.from());
 
     ByteBuffer index = SampleDirectory.contents(disk, INDEX);
     index.putInt(4, 33);
