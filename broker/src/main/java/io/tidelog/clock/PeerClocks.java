@@ -150,7 +150,7 @@ public final class PeerClocks implements ClockCheck {
   private ClockSteps stepsAt(long nowMs) {
     long ownMs = nowMs - elapsedMs();
     long agreeing = firstOriginsMs.values().stream().filter(first -> agree(ownMs, first)).count();
-    if (2 * agreeing > originsMs.size()) {
+    if (2 * agreeing > originsMs.size() + awaited()) {
       steps.accept(nowMs);
     }
     return steps;
@@ -159,7 +159,13 @@ public final class PeerClocks implements ClockCheck {
   @GuardedBy("this")
   private boolean isAgreed(long nowMs) {
     assert Collections.disjoint(unheard, originsMs.keySet()) : "a broker counts twice";
-    return hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+    return hasMajority(nowMs - elapsedMs(), awaited());
+  }
+
+  /** The brokers that count as disagreeing until they respond. */
+  @GuardedBy("this")
+  private int awaited() {
+    return elapsedMs() < patientUntilMs ? unheard.size() : 0;
   }
 
   /** Reports a step of the clock, unless the other brokers' clocks already show the fault. */

@@ -58,6 +58,13 @@ class PeerClocksTest {
   }
 
   @Test
+  void the_first_broker_to_respond_ends_no_wait_alone() {
+    hear(3, DAY_MS);
+    assertThat(clocks.waits(nowMs() + DAY_MS)).isTrue();
+    assertThat(clocks.expiryMs(nowMs() + DAY_MS)).isLessThanOrEqualTo(nowMs());
+  }
+
+  @Test
   void a_step_of_all_clocks_waits_too() {
     hear(2, 0);
     hear(3, 0);

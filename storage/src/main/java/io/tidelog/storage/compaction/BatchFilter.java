@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which records of each batch are kept, and writes them.
@@ -30,6 +31,9 @@ import java.util.Map;
  * </ul>
  */
 final class BatchFilter {
+  /** No correction of the clock lowers a horizon, so a wrong one may add at most this much. */
+  private static final long MAX_AHEAD_MS = TimeUnit.DAYS.toMillis(31);
+
   private final Workspace tools;
   private final TransactionTrace transactions;
   private final Rules rules;
@@ -80,7 +84,7 @@ final class BatchFilter {
       long retentionMs = settings.compaction().deleteRetentionMs();
       long expiryMs = clock.expiryMs(nowMs);
       // Each run after downtime is ahead of the accepted time, and a short one is never confirmed.
-      boolean isAhead = 0 < expiryMs && expiryMs < nowMs;
+      boolean isAhead = 0 < expiryMs && expiryMs < nowMs && nowMs - expiryMs <= MAX_AHEAD_MS;
       return new Rules(
           start,
           plan.firstDirtyOffset(),

@@ -110,6 +110,24 @@ class ClockAtStartupTest {
   }
 
   @Test
+  void a_clock_that_is_years_ahead_keeps_no_tombstone_for_years() throws IOException {
+    run(0, 0);
+    for (int day : new int[] {3650, 1, 2, 3}) {
+      try (Lab lab = resume(day * DAY_MS, Map.of("cleanup.policy", "compact"))) {
+        PartitionLog log = lab.orders();
+        if (day == 3650) {
+          log.append(tombstone(SimClock.START_MS), 0, AppendSource.CLIENT);
+        }
+        Lab.append(log, SimClock.START_MS, "kept:" + day);
+        log.rollIfNotEmpty();
+        log.flush();
+        lab.compact();
+        assertThat(Lab.entries(log, 4096).getFirst().key()).isEqualTo(day == 3 ? "kept" : "gone");
+      }
+    }
+  }
+
+  @Test
   void a_new_record_after_a_holiday_has_no_future_timestamp() throws IOException {
     run(0, 0);
     try (Lab lab = resume(14 * DAY_MS, Map.of("retention.ms", "" + 7 * DAY_MS))) {
