@@ -109,7 +109,8 @@ class AdminCostTest {
       checkDescribing(admin);
       passMinute();
       measure(() -> CompletableFuture.runAsync(this::passMinute, Runnable::run));
-      requireAtMost(1, 1); // The probe of the disk.
+      takeOnlyWriteOf("clock-checkpoint.tmp");
+      requireAtMost(1, 3); // The probe of the disk, and two syncs for that file.
     }
   }
 

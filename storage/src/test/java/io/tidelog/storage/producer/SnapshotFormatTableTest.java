@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SnapshotFormatTableTest {
   private static final Path SOURCE =
-      Path.of("src", "main", "java", "io", "tidelog", "producer", "ProducerSnapshot.java");
+      Path.of("src/main/java/io/tidelog/storage/producer/ProducerSnapshot.java");
   private static final Pattern ROW =
       Pattern.compile("^ \\*( +(\\d+) +(\\d+|…) +(\\w+).*)$", Pattern.MULTILINE);
 

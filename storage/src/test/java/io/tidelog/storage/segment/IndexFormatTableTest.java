@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * The tables in the documentation of the indexes are what the code does, and what the manual says.
  */
 class IndexFormatTableTest {
-  private static final Path SOURCES = Path.of("src", "main", "java", "io", "tidelog", "segment");
+  private static final Path SOURCES = Path.of("src/main/java/io/tidelog/storage/segment");
   private static final Path MANUAL = Path.of("..", "docs", "reference", "format.md");
   private static final Pattern ROW =
       Pattern.compile("^ \\*( +(\\d+) +(\\d+) +(\\w+) .*)$", Pattern.MULTILINE);
