@@ -40,6 +40,7 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-backup</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-schemas</artifactId></dependency>
+    <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
