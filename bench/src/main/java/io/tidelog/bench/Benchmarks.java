@@ -43,6 +43,7 @@ import picocli.CommandLine.ScopeType;
     name = "./dev bench",
     description = {
       "Runs these loads, or all that have a target, beside Apache Kafka.",
+      "Tidelog runs in both modes of durability, unless you name one.",
       "small has records of 100 bytes, and needs kcat.",
       "sizes has up to 5,000 connections and 10,000 partitions, and engine uses JMH.",
       "try only shows that a benchmark works."
@@ -58,7 +59,7 @@ public final class Benchmarks implements Callable<Integer> {
   @Option(names = "--help", usageHelp = true, scope = ScopeType.INHERIT, hidden = true)
   boolean wantsHelp;
 
-  @Parameters(paramLabel = "quick|try|warm|LOAD")
+  @Parameters(paramLabel = "quick|try|warm|fsync|page-cache|LOAD")
   List<String> loads = new ArrayList<>();
 
   private Benchmarks() {}

@@ -25,7 +25,8 @@ record ClusterLoad(Kind kind, OptionalInt count) {
   enum Kind {
     IDLE(Count.NEVER),
     STEADY(Count.NEVER),
-    KEYED(Count.NEVER),
+    KEYED(Count.OPTIONAL),
+    KEYED_HIGHEST(Count.OPTIONAL),
     BULK(Count.NEVER),
     SINGLE(Count.NEVER),
     HIGHEST(Count.NEVER),

@@ -1,6 +1,9 @@
 package io.tidelog.bench.cluster;
 
+import io.tidelog.bench.cluster.Contenders.Broker;
+import io.tidelog.bench.cluster.Contenders.Contender;
 import io.tidelog.bench.run.Checkout;
+import io.tidelog.bench.server.Durability;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -14,6 +17,25 @@ final class ClusterOptions {
   @Option(names = "--pairs", paramLabel = "N", description = "The clusters of each broker (3).")
   int pairs = 3;
 
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      description = "How often each cluster runs the loads, which saves warm-ups (1).")
+  int rounds = 1;
+
+  @Option(
+      names = "--volume",
+      description =
+          "Each node has a volume with 2 ms a sync and 3,000 operations a second. The mode is"
+              + " fsync, Kafka has flush.messages=1, and the load is keyed-highest. Needs root.")
+  boolean usesVolume;
+
+  @Option(
+      names = "--backlog",
+      paramLabel = "N",
+      description = "The records that keyed-highest has sent and not yet consumed (15000).")
+  int backlog = 15_000;
+
   @Option(names = "--tls", description = "TLS for the clients and for replication.")
   boolean usesTls;
 
@@ -23,7 +45,7 @@ final class ClusterOptions {
       description = "Both brokers size themselves for so many processors.")
   Optional<Integer> processors = Optional.empty();
 
-  @Option(names = "--only-tidelog", description = "Does not run Kafka.")
+  @Option(names = "--only-tidelog", description = "Runs no peer.")
   boolean isOnlyTidelog;
 
   @Option(
@@ -64,6 +86,19 @@ final class ClusterOptions {
   @Option(names = "--checkout", paramLabel = "DIR", description = "Runs another build of Tidelog.")
   Optional<Path> checkout = Optional.empty();
 
+  @Option(
+      names = "--beside",
+      paramLabel = "DIR",
+      description = "The peer is another checkout in the same mode, instead of Kafka.")
+  Optional<Path> beside = Optional.empty();
+
+  /** Whose samples those of Tidelog in this mode are divided by. */
+  Contender peer(Durability mode) {
+    return beside.isPresent()
+        ? new Contender(Broker.BASELINE, mode)
+        : new Contender(Broker.KAFKA, usesVolume ? mode : Durability.PAGE_CACHE);
+  }
+
   void shortenForTrial() {
     pairs = 1;
     warmUp = 2;
@@ -74,19 +109,25 @@ final class ClusterOptions {
 
   boolean areInRange() {
     return pairs > 0
+        && rounds > 0
+        && backlog > 0
         && processors.orElse(1) > 0
         && Math.min(warmUp, settle) >= 0
         && Math.min(window, idleWindow) > 0
         && speed > 0;
   }
 
-  Path launcher() {
-    return checkout.map(directory -> directory.resolve("tidelog")).orElse(Checkout.LAUNCHER);
+  Path launcher(Broker broker) {
+    return (broker == Broker.BASELINE ? beside : checkout)
+        .map(directory -> directory.resolve("tidelog"))
+        .orElse(Checkout.LAUNCHER);
   }
 
   /** Follows the name of each load and of the result files. */
   String suffix() {
-    return (usesTls ? "-tls" : "") + processors.map(count -> "-" + count + "p").orElse("");
+    return (usesVolume ? "-volume" : "")
+        + (usesTls ? "-tls" : "")
+        + processors.map(count -> "-" + count + "p").orElse("");
   }
 
   String describe() {
@@ -99,6 +140,9 @@ final class ClusterOptions {
                 idleWindow,
                 settle,
                 speed)
+        + (rounds > 1 ? "; each cluster has " + rounds + " of the samples" : "")
+        + (usesVolume ? "; backlog " + backlog : "")
+        + beside.map(directory -> "; beside " + directory).orElse("")
         + (profiles ? "; with profiles" : "")
         + (settings.isEmpty() ? "" : "; " + settings)
         + (jvmOptions.isEmpty() ? "" : "; " + jvmOptions)

@@ -1,6 +1,7 @@
 package io.tidelog.bench.cluster;
 
 import io.tidelog.bench.cluster.Contenders.Broker;
+import io.tidelog.bench.cluster.Contenders.Contender;
 import io.tidelog.bench.profile.CostTable;
 import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.result.Comparison;
@@ -39,28 +40,30 @@ final class ClusterResults {
    * @param threads where its CPU went; empty if it has no window
    */
   record Measured(
-      String load, Broker broker, int pair, Sample sample, List<String> faults, String threads) {}
+      String load,
+      Contender contender,
+      int pair,
+      Sample sample,
+      List<String> faults,
+      String threads) {}
 
   private final Path stem;
-  private final String suffix;
+  private final ClusterOptions options;
   private final Map<String, String> facts;
   private final List<Measured> valid = new ArrayList<>();
   private final List<String> log = new ArrayList<>();
   private final long begunNs = System.nanoTime();
   private Optional<CostTable> profiles = Optional.empty();
 
-  /**
-   * @param suffix follows the name of each load
-   */
-  ClusterResults(Path stem, String suffix, Map<String, String> facts) {
+  ClusterResults(Path stem, ClusterOptions options, Map<String, String> facts) {
     this.stem = stem;
-    this.suffix = suffix;
+    this.options = options;
     this.facts = new LinkedHashMap<>(facts);
   }
 
   void add(Measured measured) throws IOException {
     Sample sample = measured.sample;
-    String name = name(measured.broker, measured.pair, measured.load);
+    String name = name(measured.contender, measured.pair, measured.load);
     String values =
         sample.figures().stream()
             .map(each -> each.name() + " " + Table.number(sample.value(each)) + " " + each.unit())
@@ -79,13 +82,19 @@ final class ClusterResults {
     }
   }
 
-  void failed(Broker broker, int pair, String load, Exception why) throws IOException {
+  void failed(Contender contender, int pair, String load, Exception why) throws IOException {
     why.printStackTrace();
-    note(INVALID, name(broker, pair, load) + ": " + why.toString().lines().findFirst().orElse(""));
+    note(
+        INVALID,
+        name(contender, pair, load) + ": " + why.toString().lines().findFirst().orElse(""));
   }
 
-  private String name(Broker broker, int pair, String load) {
-    return "%s%s, %s %d".formatted(load, suffix, broker.label(), pair);
+  private String name(Contender contender, int pair, String load) {
+    return "%s%s, %s %d".formatted(load, options.suffix(), contender.label(), pair);
+  }
+
+  private String rowName(String load, Contender ours) {
+    return load + options.suffix() + "-" + ours.mode().label();
   }
 
   /** Adds to a fact. */
@@ -101,11 +110,11 @@ final class ClusterResults {
     }
   }
 
-  void addProfile(String load, List<Profiler> profilers) throws Exception {
+  void addProfile(String load, Contender ours, List<Profiler> profilers) throws Exception {
     if (profiles.isEmpty()) {
       profiles = Optional.of(new CostTable());
     }
-    profiles.get().collect(load + suffix, profilers);
+    profiles.get().collect(rowName(load, ours), profilers);
   }
 
   void say(String line) {
@@ -122,14 +131,19 @@ final class ClusterResults {
 
   /** A row for each figure that has a valid pair, and the growth of Tidelog's CPU. */
   List<Comparison> rows() {
+    return ours().stream().flatMap(ours -> rows(ours).stream()).toList();
+  }
+
+  private List<Comparison> rows(Contender ours) {
     List<Comparison> rows = new ArrayList<>();
+    Contender peer = options.peer(ours.mode());
     for (String load : loads()) {
-      for (Figure figure : figures(load)) {
+      for (Figure figure : figures(load, ours)) {
         compare(
-                load,
-                figure,
-                values(load, Broker.TIDELOG, figure),
-                values(load, Broker.KAFKA, figure))
+                rowName(load, ours),
+                peer.broker() == Broker.KAFKA ? figure : figure.withoutTarget().besideBaseline(),
+                values(load, ours, figure),
+                values(load, peer, figure))
             .ifPresent(rows::add);
       }
     }
@@ -140,43 +154,45 @@ final class ClusterResults {
         int count = Integer.parseInt(name.group(1));
         Integer fewer = previous.put(name.group(2), count);
         if (fewer != null) {
-          growth(name.group(2), fewer, count).ifPresent(rows::add);
+          growth(ours, name.group(2), fewer, count).ifPresent(rows::add);
         }
       }
     }
     return rows;
   }
 
-  private Optional<Comparison> growth(String state, int fewer, int more) {
+  private Optional<Comparison> growth(Contender ours, String state, int fewer, int more) {
     Figure cpu = state.equals("idle") ? ClusterRun.IDLE_CPU : ClusterRun.RECORD_CPU;
     return compare(
-        "partitions-%d-to-%d-%s".formatted(fewer, more, state),
+        rowName("partitions-%d-to-%d-%s".formatted(fewer, more, state), ours),
         (fewer == 300 && more == 3000 ? cpu.atMost(1.3) : cpu).besideFewer(),
-        values("partitions-" + more + "-" + state, Broker.TIDELOG, cpu),
-        values("partitions-" + fewer + "-" + state, Broker.TIDELOG, cpu));
+        values("partitions-" + more + "-" + state, ours, cpu),
+        values("partitions-" + fewer + "-" + state, ours, cpu));
   }
 
   private Optional<Comparison> compare(
-      String load, Figure figure, Map<Integer, Double> ours, Map<Integer, Double> theirs) {
+      String name, Figure figure, Map<Integer, Double> ours, Map<Integer, Double> theirs) {
     List<Integer> pairs = ours.keySet().stream().filter(theirs::containsKey).toList();
     return pairs.isEmpty()
         ? Optional.empty()
         : Optional.of(
             new Comparison(
-                load + suffix,
+                name,
                 figure,
                 pairs.stream().map(ours::get).toList(),
                 pairs.stream().map(theirs::get).toList()));
   }
 
-  /** The table of Tidelog's values for which Kafka has none. */
+  /** The table of Tidelog's values for which its peer has none. */
   List<String> unpaired() {
     List<String> lines = new ArrayList<>();
-    for (String load : loads()) {
-      for (Figure figure : figures(load)) {
-        List<Double> ours = List.copyOf(values(load, Broker.TIDELOG, figure).values());
-        if (!ours.isEmpty() && values(load, Broker.KAFKA, figure).isEmpty()) {
-          lines.add(Table.rowAlone(load + suffix, figure, ours));
+    for (Contender ours : ours()) {
+      for (String load : loads()) {
+        for (Figure figure : figures(load, ours)) {
+          if (values(load, options.peer(ours.mode()), figure).isEmpty()) {
+            List<Double> values = List.copyOf(values(load, ours, figure).values());
+            lines.add(Table.rowAlone(rowName(load, ours), figure, values));
+          }
         }
       }
     }
@@ -186,23 +202,32 @@ final class ClusterResults {
     return lines;
   }
 
+  /** Tidelog in each mode that has run. */
+  private List<Contender> ours() {
+    return valid.stream()
+        .map(Measured::contender)
+        .filter(each -> each.broker() == Broker.TIDELOG)
+        .distinct()
+        .toList();
+  }
+
   private List<String> loads() {
     return valid.stream().map(Measured::load).distinct().toList();
   }
 
-  private List<Figure> figures(String load) {
+  private List<Figure> figures(String load, Contender ours) {
     return valid.stream()
-        .filter(each -> each.load.equals(load))
+        .filter(each -> each.load.equals(load) && each.contender.equals(ours))
         .flatMap(each -> each.sample.figures().stream())
         .distinct()
         .toList();
   }
 
   /** By pair. */
-  private Map<Integer, Double> values(String load, Broker broker, Figure figure) {
+  private Map<Integer, Double> values(String load, Contender contender, Figure figure) {
     Map<Integer, Double> values = new TreeMap<>();
     for (Measured each : valid) {
-      if (each.load.equals(load) && each.broker == broker && each.sample.has(figure)) {
+      if (each.load.equals(load) && each.contender.equals(contender) && each.sample.has(figure)) {
         values.put(each.pair, each.sample.value(figure));
       }
     }

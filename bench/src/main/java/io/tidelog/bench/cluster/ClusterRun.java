@@ -4,11 +4,14 @@ import io.tidelog.bench.cluster.Clients.Work;
 import io.tidelog.bench.cluster.ClusterLoad.Kind;
 import io.tidelog.bench.cluster.ClusterResults.Measured;
 import io.tidelog.bench.cluster.Contenders.Broker;
+import io.tidelog.bench.cluster.Contenders.Contender;
+import io.tidelog.bench.profile.DiskWork;
 import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.profile.SystemCalls;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.Durability;
 import io.tidelog.bench.server.Meter;
 import io.tidelog.bench.server.Usage;
 import io.tidelog.bench.wire.Pause;
@@ -32,19 +35,25 @@ final class ClusterRun {
   private static final long COPY_BYTES = 4L << 30;
 
   private final Cluster cluster;
-  private final Broker broker;
-  private final int pair;
+  private final Contender contender;
   private final ClusterOptions options;
   private final ClusterResults results;
   private final Shapes shapes;
   private final IdlePartitions idlePartitions;
   private final List<Profiler> profilers = new ArrayList<>();
 
+  /** The number of the samples that are taken now. Those of the peer have the same. */
+  private int pair;
+
   ClusterRun(
-      Cluster cluster, Broker broker, int pair, ClusterOptions options, ClusterResults results) {
+      Cluster cluster,
+      Contender contender,
+      int ordinal,
+      ClusterOptions options,
+      ClusterResults results) {
     this.cluster = cluster;
-    this.broker = broker;
-    this.pair = pair;
+    this.contender = contender;
+    this.pair = (ordinal - 1) * options.rounds + 1;
     this.options = options;
     this.results = results;
     this.shapes = new Shapes(cluster, options.speed);
@@ -54,7 +63,7 @@ final class ClusterRun {
   /** A load that fails is reported, and the next one runs if the cluster is intact. */
   void run(List<ClusterLoad> loads, Scratch scratch) throws Exception {
     cluster.awaitNodes();
-    if (options.profiles && broker == Broker.TIDELOG) {
+    if (options.profiles && contender.broker() == Broker.TIDELOG) {
       for (long pid : cluster.nodes().pids()) {
         profilers.add(Profiler.create(pid, scratch.newFolder()));
       }
@@ -62,15 +71,17 @@ final class ClusterRun {
     if (options.warmUp > 0) {
       Set<Kind> kinds = loads.stream().map(ClusterLoad::kind).collect(Collectors.toSet());
       results.note(
-          "warm-up of " + broker.label(),
+          "warm-up of " + contender.label(),
           WarmUp.run(cluster, shapes.warmUp(kinds), options.warmUp));
     }
-    for (ClusterLoad load : loads) {
-      try {
-        run(load, scratch);
-      } catch (Exception e) {
-        results.failed(broker, pair, load.name(), e);
-        cluster.awaitAllInSync();
+    for (int round = 0; round < options.rounds; round++, pair++) {
+      for (ClusterLoad load : loads) {
+        try {
+          run(load, scratch);
+        } catch (Exception e) {
+          results.failed(contender, pair, load.name(), e);
+          cluster.awaitAllInSync();
+        }
       }
     }
   }
@@ -79,21 +90,25 @@ final class ClusterRun {
     String name = load.name();
     int count = load.count().orElse(0);
     switch (load.kind()) {
-      case IDLE -> measure(name, new NoClients(), aimed(IDLE_CPU, 0.25));
+      case IDLE -> measure(name, new NoClients(), aimedWithoutSyncs(IDLE_CPU, 0.25));
       case STEADY -> measure(name, shapes.steady(), recordsAim());
-      case KEYED -> measure(name, shapes.keyed(), recordsAim());
+      case KEYED ->
+          measure(name, shapes.keyed(load.count()), count == 0 ? recordsAim() : RECORD_CPU);
+      case KEYED_HIGHEST ->
+          measure(name, shapes.keyedHighest(load.count(), options.backlog), RECORD_CPU);
       case BULK -> measure(name, shapes.bulk(), RECORD_CPU);
-      case SINGLE -> measure(name, shapes.single(), aimed(RECORD_CPU, 0.33));
+      case SINGLE -> measure(name, shapes.single(), aimed(RECORD_CPU, 0.33, 0.5));
       case HIGHEST -> measure(name, shapes.highest(), RECORD_CPU);
       case FANOUT -> measure(name, shapes.fanout(count), RECORD_CPU);
       case WAITERS -> measure(name, shapes.waiters(count), Figure.of("CPU", "us/fetch"));
       case GROUPS ->
-          measure(name, shapes.groups(count), aimed(Figure.of("CPU", "us/request"), 0.33));
+          measure(
+              name, shapes.groups(count), aimedWithoutSyncs(Figure.of("CPU", "us/request"), 0.33));
       case TRANSACTIONS ->
           measure(
               name,
               shapes.transactions(load.count()),
-              aimed(Figure.of("CPU", "us/transaction"), 0.4));
+              aimed(Figure.of("CPU", "us/transaction"), 0.33, 0.45));
       case PARTITIONS -> {
         grow(count);
         // The busy load comes first, so that nothing of the creation is left in the idle window.
@@ -110,13 +125,21 @@ final class ClusterRun {
     }
   }
 
-  /** The aims for CPU hold for plaintext and the machine's own processors. */
-  private Figure aimed(Figure cpu, double ratio) {
-    return options.suffix().isEmpty() ? cpu.atMost(ratio) : cpu;
+  /** The aims for CPU hold for plaintext and the machine's own processors and disk. */
+  private Figure aimed(Figure cpu, double ofPageCache, double ofFsync) {
+    return options.suffix().isEmpty() ? cpu.atMost(syncs() ? ofFsync : ofPageCache) : cpu;
+  }
+
+  private Figure aimedWithoutSyncs(Figure cpu, double ratio) {
+    return syncs() ? cpu : aimed(cpu, ratio, ratio);
   }
 
   private Figure recordsAim() {
-    return options.usesTls ? RECORD_CPU.atMost(0.4) : aimed(RECORD_CPU, 0.33);
+    return options.usesTls && !syncs() ? RECORD_CPU.atMost(0.4) : aimed(RECORD_CPU, 0.33, 0.5);
+  }
+
+  private boolean syncs() {
+    return contender.mode() == Durability.FSYNC;
   }
 
   private long copyBytes() {
@@ -143,7 +166,7 @@ final class ClusterRun {
   }
 
   private void keep(String load, Sample sample) throws IOException {
-    results.add(new Measured(load, broker, pair, sample, List.of(), ""));
+    results.add(new Measured(load, contender, pair, sample, List.of(), ""));
   }
 
   private void measure(String load, Clients clients, Figure cpu) throws Exception {
@@ -155,12 +178,17 @@ final class ClusterRun {
     try (clients) {
       clients.start();
       sleep(options.settle);
-      // Reading the threads takes a while. It has the same place at both ends of the window.
-      clients.take();
-      Meter meter = new Meter(cluster.nodes().pids());
-      sleep(seconds);
-      work = clients.take();
-      Usage all = meter.read();
+      Usage all;
+      Sample ofDisk;
+      try (DiskWork disk = new DiskWork(cluster.nodes().dataDirectories())) {
+        // Reading the threads takes a while. It has the same place at both ends of the window.
+        clients.take();
+        Meter meter = new Meter(cluster.nodes().pids());
+        sleep(seconds);
+        work = clients.take();
+        all = meter.read();
+        ofDisk = disk.stop();
+      }
       usage = all.withoutCompilers();
       if (work.units() == 0) {
         throw new IOException("the clients completed nothing in " + seconds + " s");
@@ -172,9 +200,12 @@ final class ClusterRun {
           .with(busiest(unit), usage.busiestSeconds() * 1e6 / work.units())
           .with(COMPILERS, 100 * all.compilerSeconds() / work.window().seconds)
           .with(MEMORY, cluster.nodes().residentMiB())
-          .with(Figure.of("voluntary switches", "per " + unit), usage.switches() / work.units());
-      // An idle node's calls follow its timers, the longest frequent one of which takes 5 s.
-      countSystemCalls(clients, isIdle ? Math.min(5, seconds) : Math.min(2, seconds / 4), sample);
+          .with(Figure.of("voluntary switches", "per " + unit), usage.switches() / work.units())
+          .withAll(ofDisk);
+      if ((pair - 1) % options.rounds == 0) {
+        // An idle node's calls follow its timers, the longest frequent one of which takes 5 s.
+        countSystemCalls(clients, isIdle ? Math.min(5, seconds) : Math.min(2, seconds / 4), sample);
+      }
       profile(load);
     }
     List<String> faults = new ArrayList<>(work.window().faults);
@@ -182,7 +213,10 @@ final class ClusterRun {
       faults.add("a replica has left the ISR");
     }
     sample.withAll(work.window().sample);
-    results.add(new Measured(load, broker, pair, sample, faults, usage.largestShares()));
+    if (options.usesVolume && syncs() && load.equals("keyed-highest")) {
+      sample.with(Traffic.THROUGHPUT.atLeast(10), sample.value(Traffic.THROUGHPUT));
+    }
+    results.add(new Measured(load, contender, pair, sample, faults, usage.largestShares()));
   }
 
   private Figure busiest(String unit) {
@@ -215,7 +249,7 @@ final class ClusterRun {
         profiler.startByThread();
       }
       sleep(options.window);
-      results.addProfile(load, profilers);
+      results.addProfile(load, contender, profilers);
     }
   }
 

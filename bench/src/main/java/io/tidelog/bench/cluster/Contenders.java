@@ -3,6 +3,7 @@ package io.tidelog.bench.cluster;
 import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.Durability;
 import io.tidelog.bench.server.KafkaServer;
 import io.tidelog.bench.server.Keystore;
 import io.tidelog.bench.server.SecureListener;
@@ -25,10 +26,19 @@ import javax.net.SocketFactory;
 final class Contenders {
   enum Broker {
     TIDELOG,
-    KAFKA;
+    /** Another checkout of Tidelog. */
+    BASELINE,
+    KAFKA
+  }
 
+  /** A broker in one mode. For Kafka, fsync means {@code flush.messages=1}. */
+  record Contender(Broker broker, Durability mode) {
     String label() {
-      return this == TIDELOG ? "Tidelog" : "Kafka";
+      return switch (broker) {
+        case TIDELOG -> "Tidelog " + mode.label();
+        case BASELINE -> "baseline " + mode.label();
+        case KAFKA -> mode == Durability.FSYNC ? "Kafka flush.messages=1" : "Kafka";
+      };
     }
   }
 
@@ -54,18 +64,21 @@ final class Contenders {
         options.usesTls
             ? Optional.of(new Keystore(SecureListener.createKeystore(directory)))
             : Optional.empty();
-    ClusterBench.createClassArchive(options.launcher());
+    ClusterBench.createClassArchive(options.launcher(Broker.TIDELOG));
+    if (options.beside.isPresent()) {
+      ClusterBench.createClassArchive(options.launcher(Broker.BASELINE));
+    }
   }
 
   /** Does not wait until the nodes serve. */
-  Cluster start(Broker broker, Path directory) throws Exception {
-    return start(broker, directory, (command, node) -> {});
+  Cluster start(Contender contender, Path directory) throws Exception {
+    return start(contender, directory, (command, node) -> {});
   }
 
   /**
    * @param change gets each node's command and id
    */
-  Cluster start(Broker broker, Path directory, ObjIntConsumer<ProcessBuilder> change)
+  Cluster start(Contender contender, Path directory, ObjIntConsumer<ProcessBuilder> change)
       throws Exception {
     SocketFactory sockets =
         keystore.isPresent() ? keystore.get().sockets() : SocketFactory.getDefault();
@@ -76,26 +89,28 @@ final class Contenders {
         ThreeNodes.start(
             member ->
                 new ChangedCommand(
-                    server(broker, node -> configure(member.apply(node), internalPorts)),
+                    server(contender, node -> configure(member.apply(node), internalPorts)),
                     (command, own) -> change.accept(command, ThreeNodes.idOf(own))),
             directory);
     return new Cluster(nodes, clients, sockets);
   }
 
-  private Server server(Broker broker, UnaryOperator<KafkaNode> configure) {
+  private Server server(Contender contender, UnaryOperator<KafkaNode> configure) {
     // The time of a compiler thread that has ended could not be told from the broker's own.
     List<String> jvm = new ArrayList<>(List.of("-XX:-UseDynamicNumberOfCompilerThreads"));
     options.processors.ifPresent(count -> jvm.add("-XX:ActiveProcessorCount=" + count));
     jvm.addAll(options.jvmOptions);
-    return broker == Broker.TIDELOG
-        ? ChangedCommand.withVariable(
-            new ConfiguredTidelog(options.launcher(), configure),
-            "TIDELOG_JAVA_OPTS",
-            String.join(" ", jvm))
-        : new ChangedCommand(
-            kafka.with(configure),
-            (command, directory) ->
-                command.command().addAll(command.command().indexOf("-cp"), jvm));
+    if (contender.broker != Broker.KAFKA) {
+      return ChangedCommand.withVariable(
+          new ConfiguredTidelog(options.launcher(contender.broker), configure, contender.mode),
+          "TIDELOG_JAVA_OPTS",
+          String.join(" ", jvm));
+    }
+    Map<String, String> flush =
+        contender.mode == Durability.FSYNC ? Map.of("log.flush.interval.messages", "1") : Map.of();
+    return new ChangedCommand(
+        kafka.with(node -> configure.apply(node.with(flush))),
+        (command, _) -> command.command().addAll(command.command().indexOf("-cp"), jvm));
   }
 
   /** Clients and replication have a listener each, as in production. */

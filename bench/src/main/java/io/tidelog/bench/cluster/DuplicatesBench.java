@@ -2,12 +2,14 @@ package io.tidelog.bench.cluster;
 
 import io.tidelog.bench.cluster.Cluster.Topic;
 import io.tidelog.bench.cluster.Contenders.Broker;
+import io.tidelog.bench.cluster.Contenders.Contender;
 import io.tidelog.bench.cluster.NativeProducer.Counts;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
 import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.Durability;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,9 +74,15 @@ public final class DuplicatesBench {
     try (Scratch scratch = new Scratch()) {
       Contenders contenders = new Contenders(options, scratch.folder("keys"));
       try (Cluster kafka =
-              contenders.start(Broker.KAFKA, scratch.folder("kafka"), Links::identify);
+              contenders.start(
+                  new Contender(Broker.KAFKA, Durability.PAGE_CACHE),
+                  scratch.folder("kafka"),
+                  Links::identify);
           Cluster tidelog =
-              contenders.start(Broker.TIDELOG, scratch.folder("tidelog"), Links::identify)) {
+              contenders.start(
+                  new Contender(Broker.TIDELOG, Durability.PAGE_CACHE),
+                  scratch.folder("tidelog"),
+                  Links::identify)) {
         new DuplicatesBench(tidelog, kafka, links, report).measure(plan);
       } catch (Exception e) {
         report.failed("the remaining loads", e);

@@ -35,12 +35,12 @@ final class IdlePartitions {
         count += topic.partitions();
       }
       cluster.createAll(topics);
-      writeToEach(topics);
+      writeToEach(cluster, topics);
     }
     cluster.awaitAllInSync();
   }
 
-  private void writeToEach(List<Topic> topics) throws Exception {
+  static void writeToEach(Cluster cluster, List<Topic> topics) throws Exception {
     try (var producer =
         cluster.producer(Map.of("linger.ms", 100, "batch.size", 1024, "retry.backoff.ms", 10))) {
       List<Future<RecordMetadata>> sent = new ArrayList<>();

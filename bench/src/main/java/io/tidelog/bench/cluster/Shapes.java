@@ -39,8 +39,32 @@ final class Shapes {
     return traffic(WIDE, new Producers(4, linger(13), BATCH_BYTES, false), FOUR, 9000);
   }
 
-  Clients keyed() throws Exception {
-    return traffic(WIDE, new Producers(2, linger(33), 16 << 10, true), FOUR, 4500);
+  Clients keyed(OptionalInt partitions) throws Exception {
+    return traffic(keyedTopic(partitions), keyedProducers(), FOUR, 4500);
+  }
+
+  /**
+   * @param backlog the records on their way, which decide how large the batches get
+   */
+  Clients keyedHighest(OptionalInt partitions, int backlog) throws Exception {
+    Pace pace = new Pace(UNLIMITED, backlog);
+    return new Traffic(cluster, keyedTopic(partitions), keyedProducers(), FOUR, pace);
+  }
+
+  private Producers keyedProducers() {
+    return new Producers(2, linger(33), 16 << 10, true);
+  }
+
+  private Topic keyedTopic(OptionalInt partitions) throws Exception {
+    if (partitions.isEmpty()) {
+      return topic(WIDE);
+    }
+    Topic topic = new Topic("wide-" + partitions.getAsInt(), partitions.getAsInt());
+    if (!created.contains(topic)) {
+      // A partition's first record costs more than the others.
+      IdlePartitions.writeToEach(cluster, List.of(topic(topic)));
+    }
+    return topic;
   }
 
   Clients bulk() throws Exception {

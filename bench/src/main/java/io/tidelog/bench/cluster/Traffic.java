@@ -30,6 +30,8 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  * latency counts from the time at which a record was due.
  */
 final class Traffic extends Clients {
+  static final Figure THROUGHPUT = Figure.of("throughput", "records/s");
+
   private static final int VALUE_BYTES = 1024;
   private static final int KEY_BYTES = 8;
   private static final Duration POLL = Duration.ofMillis(100);
@@ -186,8 +188,7 @@ final class Traffic extends Clients {
       window.requireRate("acknowledged records", records, pace.perSecond);
       window.requireRate("consumed records", readByEach, pace.perSecond);
     } else {
-      window.sample.with(
-          Figure.of("throughput", "records/s"), Math.min(records, readByEach) / window.seconds);
+      window.sample.with(THROUGHPUT, Math.min(records, readByEach) / window.seconds);
     }
     window.addLatencies("ack", acks, isPaced());
     window.addLatencies("end-to-end", reads, isPaced());

@@ -6,7 +6,7 @@
  * the figures and {@code Shapes} for the loads. {@link io.tidelog.bench.cluster.DuplicatesBench}
  * measures a producer without idempotence.
  *
- * <p>Uses: run, wire, server, profile, result, Kafka's clients.
+ * <p>Uses: run, wire, server, profile, result, machine, Kafka's clients.
  *
  * <p>Threads: one that measures, and one for each client; only one cluster is under a heavy load at
  * a time.

@@ -7,8 +7,8 @@ import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
 import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.Durability;
 import io.tidelog.bench.server.ProcessFigures;
-import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.ProduceWork;
 import io.tidelog.bench.wire.RawConnection;
@@ -120,7 +120,7 @@ public final class RegistryBench {
     List<String> command =
         new ArrayList<>(
             List.of(launcher, "serve", "--data", data.toString(), "--listen", "127.0.0.1:" + port));
-    command.addAll(List.of("--set", TidelogServer.PAGE_CACHE));
+    command.addAll(List.of("--set", Durability.PAGE_CACHE.setting()));
     command.addAll(List.of(options));
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);

@@ -10,11 +10,11 @@ import org.jspecify.annotations.NullMarked;
 
 /** A {@link SlowDevice} for the data directory of each node. Close the nodes first. */
 @NullMarked
-final class Devices implements Closeable {
+public final class Devices implements Closeable {
   private final List<SlowDevice> all = new ArrayList<>();
 
   /** Mounts them where {@link Brokers#start} puts the data of this many nodes. */
-  Devices(Path directory, int nodes, SlowDevice.Speed speed) throws IOException {
+  public Devices(Path directory, int nodes, SlowDevice.Speed speed) throws IOException {
     try {
       for (int id = 1; id <= nodes; id++) {
         Path node = nodes == 1 ? directory : directory.resolve("node-" + id);

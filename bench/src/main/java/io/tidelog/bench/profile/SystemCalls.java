@@ -2,16 +2,18 @@ package io.tidelog.bench.profile;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Counts the system calls of some processes with perf, which slows each call down meanwhile. */
+/**
+ * Counts system calls with perf. A counter counts when it is returned, and is empty without perf or
+ * without the right to use its tracepoints.
+ */
 public final class SystemCalls {
-  private static final String EVENT = "raw_syscalls:sys_enter";
-  private static final Pattern COUNT = Pattern.compile("(?m)^(\\d+),\\w*," + EVENT);
+  private static final Pattern COUNT = Pattern.compile("(?m)^(\\d+),\\w*,\\w+:");
 
   private final Process perf;
 
@@ -19,24 +21,28 @@ public final class SystemCalls {
     this.perf = perf;
   }
 
-  /** Returns once perf counts. Empty without perf, or without the right to use its tracepoints. */
+  /** All calls of some processes. Each call is slower meanwhile. */
   public static Optional<SystemCalls> start(List<Long> pids) {
     String all = pids.stream().map(String::valueOf).collect(Collectors.joining(","));
+    return count("-e", "raw_syscalls:sys_enter", "-p", all);
+  }
+
+  /**
+   * The syncs of files and of whole file systems that any process asks of ext4. Unlike the
+   * tracepoints of system calls or of single processes, these slow nothing else down.
+   */
+  static Optional<SystemCalls> startSyncs() {
+    // One syncfs passes its tracepoint twice, and waits the second time.
+    return count(
+        "-a", "-e", "ext4:ext4_sync_file_enter", "-e", "ext4:ext4_sync_fs", "--filter", "wait==1");
+  }
+
+  private static Optional<SystemCalls> count(String... events) {
+    List<String> command = new ArrayList<>(List.of("perf", "stat", "-x,"));
+    command.addAll(List.of(events));
+    command.addAll(List.of("--", "sh", "-c", "echo; read line"));
     try {
-      Process perf =
-          new ProcessBuilder(
-                  "perf",
-                  "stat",
-                  "-x,",
-                  "-e",
-                  EVENT,
-                  "-p",
-                  all,
-                  "--",
-                  "sh",
-                  "-c",
-                  "echo; read line")
-              .start();
+      Process perf = new ProcessBuilder(command).start();
       return perf.getInputStream().read() < 0
           ? Optional.empty()
           : Optional.of(new SystemCalls(perf));
@@ -49,10 +55,16 @@ public final class SystemCalls {
   public long stop() throws IOException {
     perf.getOutputStream().close();
     String output = new String(perf.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher count = COUNT.matcher(output);
-    if (!count.find()) {
-      throw new IOException("perf counted no system calls: " + output);
-    }
-    return Long.parseLong(count.group(1));
+    return COUNT
+        .matcher(output)
+        .results()
+        .map(count -> Long.parseLong(count.group(1)))
+        .reduce(Long::sum)
+        .orElseThrow(() -> new IOException("perf counted no system calls: " + output));
+  }
+
+  /** Ends the counting, if it has not ended. */
+  void cancel() throws IOException {
+    perf.getOutputStream().close();
   }
 }

@@ -1,9 +1,10 @@
 /**
- * Job: where a running broker's processor time goes, by async-profiler.
+ * Job: where a running broker's processor time goes, by async-profiler, and counts of its system
+ * calls and device writes.
  *
  * <p>Start reading at: {@link io.tidelog.bench.profile.Cost}.
  *
- * <p>Uses: async-profiler's library.
+ * <p>Uses: result, async-profiler's library, perf.
  *
  * <p>Threads: one.
  */

@@ -72,6 +72,11 @@ public record Figure(String name, String unit, Against against, Goal goal) {
     return new Figure(name, unit, Against.KAFKA, Goal.NONE);
   }
 
+  /** The same, without a target. */
+  public Figure withoutTarget() {
+    return new Figure(name, unit, against, Goal.NONE);
+  }
+
   /** The same, with a largest ratio. */
   public Figure atMost(double ratio) {
     return new Figure(name, unit, against, new Goal(0, ratio));

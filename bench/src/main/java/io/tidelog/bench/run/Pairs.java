@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Runs a load on both servers in turn, and on the floor if it has one. Who comes first changes from
@@ -54,7 +55,13 @@ public final class Pairs {
   public List<Comparison> run(
       String name, List<Figure> figures, Subject our, Subject their, Subject floor)
       throws Exception {
-    List<Subject> order = new ArrayList<>(List.of(their, our, floor));
+    Map<Subject, List<Sample>> samples = sample(List.of(their, our, floor));
+    return compare(name, figures, samples.get(our), samples.get(their), samples.get(floor));
+  }
+
+  /** Warms the subjects up, and takes their samples in turn. */
+  public Map<Subject, List<Sample>> sample(List<Subject> subjects) throws Exception {
+    List<Subject> order = new ArrayList<>(subjects);
     IdentityHashMap<Subject, List<Sample>> samples = new IdentityHashMap<>();
     for (Subject subject : order) {
       subject.warmUp();
@@ -66,11 +73,16 @@ public final class Pairs {
       }
       Collections.reverse(order);
     }
+    return samples;
+  }
+
+  /** One row for each figure of these samples. */
+  public static List<Comparison> compare(
+      String name, List<Figure> figures, List<Sample> our, List<Sample> their, List<Sample> floor) {
     List<Comparison> rows = new ArrayList<>();
     for (Figure figure : figures) {
-      List<Sample> other = samples.get(figure.against() == Figure.Against.FLOOR ? floor : their);
-      rows.add(
-          new Comparison(name, figure, values(figure, samples.get(our)), values(figure, other)));
+      List<Sample> other = figure.against() == Figure.Against.FLOOR ? floor : their;
+      rows.add(new Comparison(name, figure, values(figure, our), values(figure, other)));
     }
     return rows;
   }
@@ -79,7 +91,8 @@ public final class Pairs {
     return samples.stream().map(sample -> sample.value(figure)).toList();
   }
 
-  private record NoFloor() implements Subject {
+  /** Stands in where a load has no floor. */
+  public record NoFloor() implements Subject {
     @Override
     public Sample sample() {
       return new Sample();

@@ -80,7 +80,7 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
     return new Plan(name, Math.min(pairs, max), times, sizes);
   }
 
-  Plan withPairsMultiplied(int factor) {
+  public Plan withPairsMultiplied(int factor) {
     return new Plan(name, pairs * factor, times, sizes);
   }
 

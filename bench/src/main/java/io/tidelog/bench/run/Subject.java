@@ -1,10 +1,11 @@
 package io.tidelog.bench.run;
 
 import io.tidelog.bench.result.Sample;
+import java.io.Closeable;
 import java.io.IOException;
 
 /** A load that is prepared on one server. */
-public interface Subject extends AutoCloseable {
+public interface Subject extends Closeable {
 
   /** Loads the server without measuring. */
   default void warmUp() throws Exception {}

@@ -14,8 +14,13 @@ import java.util.function.UnaryOperator;
  * @param launcher the {@code tidelog} script
  * @param configure changes the settings
  */
-public record ConfiguredTidelog(Path launcher, UnaryOperator<KafkaNode> configure)
+public record ConfiguredTidelog(Path launcher, UnaryOperator<KafkaNode> configure, Durability mode)
     implements Server {
+
+  /** Without syncs, like Kafka. */
+  public ConfiguredTidelog(Path launcher, UnaryOperator<KafkaNode> configure) {
+    this(launcher, configure, Durability.PAGE_CACHE);
+  }
 
   @Override
   public String name() {
@@ -36,7 +41,7 @@ public record ConfiguredTidelog(Path launcher, UnaryOperator<KafkaNode> configur
         "--config",
         settings(directory).toString(),
         "--set",
-        TidelogServer.PAGE_CACHE);
+        mode.setting());
   }
 
   @Override

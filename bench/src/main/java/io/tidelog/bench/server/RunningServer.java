@@ -1,6 +1,7 @@
 package io.tidelog.bench.server;
 
 import io.tidelog.testkit.Ports;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** A broker's process. Whoever started it closes it. */
-public final class RunningServer implements AutoCloseable {
+public final class RunningServer implements Closeable {
   private static final int STOP_SECONDS = 120;
 
   private final Server server;

@@ -110,6 +110,10 @@ public final class ThreeNodes implements AutoCloseable {
     return nodes.stream().map(RunningServer::pid).toList();
   }
 
+  public List<Path> dataDirectories() {
+    return nodes.stream().map(RunningServer::data).toList();
+  }
+
   /** The value of bootstrap.servers. */
   public String bootstrap() {
     return nodes.stream().map(node -> "127.0.0.1:" + node.port()).collect(Collectors.joining(","));

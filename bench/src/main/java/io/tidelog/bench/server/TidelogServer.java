@@ -9,9 +9,11 @@ import java.util.Map;
  *
  * @param launcher the {@code tidelog} script
  */
-public record TidelogServer(Path launcher) implements Server {
-  /** Kafka does not sync either. A load that needs syncs uses {@link #durableTopic}. */
-  public static final String PAGE_CACHE = "tidelog.durability=page-cache";
+public record TidelogServer(Path launcher, Durability mode) implements Server {
+  /** Without syncs, like Kafka. A load that needs them uses {@link #durableTopic}. */
+  public TidelogServer(Path launcher) {
+    this(launcher, Durability.PAGE_CACHE);
+  }
 
   @Override
   public String name() {
@@ -34,7 +36,7 @@ public record TidelogServer(Path launcher) implements Server {
             "--listen",
             "127.0.0.1:" + port,
             "--set",
-            PAGE_CACHE));
+            mode.setting()));
   }
 
   @Override

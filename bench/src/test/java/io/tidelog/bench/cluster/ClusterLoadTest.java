@@ -8,7 +8,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClusterLoadTest {
   @ParameterizedTest
   @ValueSource(
-      strings = {"idle", "groups-500", "transactions", "transactions-100", "failover-controller"})
+      strings = {
+        "idle",
+        "groups-500",
+        "transactions",
+        "transactions-100",
+        "failover-controller",
+        "keyed-5000",
+        "keyed-highest",
+        "keyed-highest-5000"
+      })
   void a_load_keeps_its_name(String name) {
     assertThat(ClusterLoad.parse(name).map(ClusterLoad::name)).contains(name);
   }

@@ -26,24 +26,34 @@ public final class SlowDevice implements Closeable {
   // The fields of the control file; see image.c.
   private static final int HANGS = 0;
   private static final int SPEED = 1;
-  private static final int WRITTEN_BYTES = 4;
+  private static final int WRITTEN_BYTES = 5;
 
   private final String directory;
   private final Path log;
   private final LongBuffer control;
   private final Process process;
 
-  /** An fsync of ext4 makes three writes and two flushes. */
+  /** An fsync of ext4 makes three writes and two flushes. A limit of zero is none. */
   public record Speed(
-      long requestMicros, long flushMicros, long megabytesPerSecond, int maxRequestKiB) {
-    public static final Speed CLOUD = new Speed(100, 500, 125, 256);
-    public static final Speed SLOW = new Speed(300, 9_000, 60, 256);
+      long requestMicros,
+      long flushMicros,
+      long megabytesPerSecond,
+      long operationsPerSecond,
+      int maxRequestKiB) {
+    public static final Speed CLOUD = new Speed(100, 500, 125, 0, 256);
+    public static final Speed SLOW = new Speed(300, 9_000, 60, 0, 256);
+
+    /**
+     * A cloud volume that limits operations: reads, writes and flushes. The sync of an append takes
+     * 2 ms, and that of an overwrite, which needs only one flush, takes half of that.
+     */
+    public static final Speed METERED = new Speed(0, 900, 0, 3_000, 256);
 
     /**
      * Little data saturates it. Its requests are small, so a full queue takes a quarter of a
      * second.
      */
-    public static final Speed NARROW = new Speed(0, 9_000, 1, 8);
+    public static final Speed NARROW = new Speed(0, 9_000, 1, 0, 8);
   }
 
   /** Whether this process may create devices. */
@@ -85,7 +95,13 @@ public final class SlowDevice implements Closeable {
       throw new IOException(directory + " could not be mounted: " + Files.readString(log));
     }
     control.put(
-        SPEED, new long[] {speed.requestMicros, speed.flushMicros, speed.megabytesPerSecond});
+        SPEED,
+        new long[] {
+          speed.requestMicros,
+          speed.flushMicros,
+          speed.megabytesPerSecond,
+          speed.operationsPerSecond
+        });
   }
 
   static String resource(String name) throws IOException {

@@ -77,7 +77,7 @@ def write_back(directory, loop):
 def main(directory, request_kib):
     with contextlib.ExitStack() as undo, open("control", "r+b", buffering=0) as control:
         loop = add_loop(undo, serve_image(undo), request_kib)
-        run("mkfs.ext4", "-q", "-N", "30000", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1", loop)
+        run("mkfs.ext4", "-q", "-N", "50000", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1", loop)
         run("mount", loop, directory)
         undo.callback(unmount, directory)
         os.rmdir(f"{directory}/lost+found")  # Kafka would take it for a partition.
@@ -86,7 +86,7 @@ def main(directory, request_kib):
         undo.callback(writer.join)
         print("mounted", flush=True)
         sys.stdin.read()
-        control.write(bytes(32))  # Ends a hang and all delays.
+        control.write(bytes(40))  # Ends a hang and all delays.
         # The caller may have ended during a freeze.
         subprocess.run(["fsfreeze", "--unfreeze", directory], check=False, stderr=subprocess.DEVNULL)
 

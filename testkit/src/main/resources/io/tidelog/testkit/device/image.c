@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 static const long SIZE = 8L << 30;
-static volatile struct { long hangs, request_us, flush_us, bytes_per_us, written_bytes; } *control;
+static volatile struct { long hangs, request_us, flush_us, bytes_per_us, operations_per_s, written_bytes; } *control;
 static union { struct fuse_in_header head; char bytes[2 << 20]; } input;
 static int fuse;
 
@@ -27,6 +27,18 @@ static void finish_at(long us) {
   while (control->hangs) usleep(20000);
   long left = us - now_us();
   if (left > 20) usleep(left);
+}
+
+// When the next operation may begin. The allowance builds up during a flush, so that the limit is
+// reached although only one request is served at a time. A limit of zero is none.
+static long admitted_us(long now) {
+  static const long BURST_US = 5000;
+  static long next_ns;
+  long limit = control->operations_per_s;
+  if (!limit) return now;
+  if (next_ns < (now - BURST_US) * 1000) next_ns = (now - BURST_US) * 1000;
+  next_ns += 1000000000 / limit;
+  return next_ns / 1000 > now ? next_ns / 1000 : now;
 }
 
 // A bandwidth of zero has no limit.
@@ -56,17 +68,17 @@ static void serve(char *image) {
       REPLY(fuse_open_out, .open_flags = FOPEN_DIRECT_IO);
       break;
     case FUSE_READ:
-      finish_at(begun + transfer_us(io->size));
+      finish_at(admitted_us(begun) + transfer_us(io->size));
       reply(0, image + io->offset, io->size);
       break;
     case FUSE_WRITE:
       memcpy(image + io->offset, io + 1, io->size);
-      finish_at(begun + transfer_us(io->size));
+      finish_at(admitted_us(begun) + transfer_us(io->size));
       control->written_bytes += io->size;
       REPLY(fuse_write_out, io->size);
       break;
     case FUSE_FSYNC:
-      finish_at(begun + control->flush_us);
+      finish_at(admitted_us(begun) + control->flush_us);
       reply(0, 0, 0);
       break;
     case FUSE_FLUSH:
