@@ -14,6 +14,7 @@ import java.util.List;
  * @param name the full name of the record or message, or null
  * @param fields null unless they were asked for and there is a schema
  * @param isGuess whether the bytes also fit as a prefix with an unknown id, and the rest
+ * @param unchecked why the JSON was not validated against its JSON Schema, or null
  * @param work what it took, in units that compare with bytes
  */
 @SuppressWarnings("ArrayRecordComponent") // It is never compared, and a copy would cost time.
@@ -25,7 +26,8 @@ public record Decoded(
     String name,
     List<Decoding.Field> fields,
     long work,
-    boolean isGuess) {
+    boolean isGuess,
+    String unchecked) {
   public Decoded(
       byte[] json,
       String error,
@@ -34,10 +36,10 @@ public record Decoded(
       String name,
       List<Decoding.Field> fields,
       long work) {
-    this(json, error, id, schema, name, fields, work, false);
+    this(json, error, id, schema, name, fields, work, false, null);
   }
 
   Decoded asGuess() {
-    return new Decoded(json, error, id, schema, name, fields, work, true);
+    return new Decoded(json, error, id, schema, name, fields, work, true, unchecked);
   }
 }

@@ -88,7 +88,8 @@ public final class SchemaFile {
 
   /**
    * A file beside or below the schema, or below a root; null if there is none. Protobuf's imports
-   * start at the root of a source tree, which may be any directory above.
+   * start at the root of a source tree, which may be any directory above. A JSON Schema may refer
+   * to a .json file above it.
    */
   private static String imported(Path directory, List<Path> more, String name, Schema.Type type) {
     List<Path> roots = new ArrayList<>(List.of(directory));
@@ -96,6 +97,8 @@ public final class SchemaFile {
     try {
       if (type == Schema.Type.AVRO) {
         return defining(name, roots);
+      } else if (type == Schema.Type.JSON && name.contains("://")) {
+        return withId(name, roots);
       }
       for (Path above = directory.getParent();
           above != null && name.endsWith(".proto");
@@ -107,6 +110,7 @@ public final class SchemaFile {
         boolean isInside =
             !Path.of(name).isAbsolute()
                 && (!Path.of(name).normalize().startsWith("..")
+                    || (type == Schema.Type.JSON && name.endsWith(".json"))
                     || more.stream()
                         .anyMatch(other -> file.startsWith(other.toAbsolutePath().normalize())));
         if (isInside && Files.isRegularFile(file)) {
@@ -119,6 +123,21 @@ public final class SchemaFile {
     } catch (IOException e) {
       throw new IllegalArgumentException(name + " cannot be read: " + e.getMessage(), e);
     }
+  }
+
+  /** The file that is named as the end of an address, if that address is its id. */
+  private static String withId(String address, List<Path> roots) throws IOException {
+    for (Path root : roots) {
+      for (String ending : List.of("", ".json")) {
+        Path file = root.resolve(address.substring(address.lastIndexOf('/') + 1) + ending);
+        String text = Files.isRegularFile(file) ? text(file) : "";
+        String id = Registered.tree(text.getBytes(StandardCharsets.UTF_8)).path("$id").asText();
+        if (id.equals(address) || id.equals(address + "#")) {
+          return text;
+        }
+      }
+    }
+    return null;
   }
 
   /** The .avsc file whose top-level type has this full name. */

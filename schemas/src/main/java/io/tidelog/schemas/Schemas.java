@@ -222,7 +222,15 @@ public final class Schemas implements AutoCloseable {
           "it does not match " + (start == 0 ? "the schema" : "its schema") + ": " + e.getMessage();
     }
     return new Decoded(
-        json, error, id, schema, decoding.name(), decoding.fields(), work + decoding.work());
+        json,
+        error,
+        id,
+        schema,
+        decoding.name(),
+        decoding.fields(),
+        work + decoding.work(),
+        false,
+        decoding.unchecked());
   }
 
   /**

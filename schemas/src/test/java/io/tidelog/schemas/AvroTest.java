@@ -13,6 +13,7 @@ import io.tidelog.schemas.format.Decoding;
 import io.tidelog.schemas.format.SchemaException;
 import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
+import java.util.List;
 import org.apache.avro.Schema;
 import org.apache.avro.generic.GenericDatumReader;
 import org.apache.avro.generic.GenericDatumWriter;
@@ -49,7 +50,7 @@ class AvroTest {
           ['null','int','long']                                   | {'long':7}           | {'long':7}
           ['null',{'type':'map','values':'int'}]                  | {'map':{'map':1}}    | {'map':1}
           {'type':'int','logicalType':'date'}                     | -1                   | '1969-12-31'
-          {'type':'int','logicalType':'time-millis'}              | 86400000             | 86400000
+          {'type':'int','logicalType':'time-millis'}              | 86399999             | '23:59:59.999'
           {'type':'long','logicalType':'time-micros'}             | 1                    | '00:00:00.000001'
           {'type':'long','logicalType':'timestamp-millis'}        | -1                   | '1969-12-31T23:59:59.999Z'
           {'type':'long','logicalType':'timestamp-nanos'}         | -9223372036854775808 | '1677-09-21T00:12:43.145224192Z'
@@ -174,5 +175,31 @@ class AvroTest {
     Schemas uuids = only("{'type':'fixed','name':'U','size':16,'logicalType':'uuid'}");
     assertThatThrownBy(() -> encode(uuids, "'30313233-3435-3637-3839-6162'"))
         .hasMessageContaining("expected a UUID");
+  }
+
+  @Test
+  void a_time_outside_the_day_is_shown_as_its_number_and_is_not_encoded() {
+    Schemas times = only("{'type':'int','logicalType':'time-millis'}");
+    assertThat(text(decode(times, "80f0b252"))).isEqualTo("86400000");
+    assertThatThrownBy(() -> encode(times, "86400000")).hasMessageContaining("a time of day");
+  }
+
+  @Test
+  void a_string_that_means_other_bytes_in_avros_own_json_is_rejected() throws SchemaException {
+    Schemas schemas =
+        only(
+            """
+            {'type':'record','name':'R','fields':[
+              {'name':'amount','type':['null',{'type':'bytes','logicalType':'decimal','precision':9,'scale':2}]},
+              {'name':'blob','type':'bytes','default':''},
+              {'name':'note','type':['null','string']}]}\
+            """);
+    for (String value :
+        List.of("{'amount':{'bytes':'09'}}", "{'blob':'abcd','note':{'string':'x'}}")) {
+      assertThatThrownBy(() -> encode(schemas, value)).hasMessageContaining("Avro's own JSON");
+    }
+    assertThat(roundTrip(schemas, "{'amount':'9','blob':'abcd'}"))
+        .isEqualTo(json("{'amount':9.00,'blob':'abcd','note':null}"));
+    assertThat(roundTrip(schemas, "{'amount':{'bytes':9}}")).startsWith(json("{'amount':9.00,"));
   }
 }

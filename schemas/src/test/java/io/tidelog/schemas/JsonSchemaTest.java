@@ -26,6 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonSchemaTest {
   private static Schemas with(String keywords) {
@@ -55,6 +56,11 @@ class JsonSchemaTest {
           'multipleOf':0.01                                  | 0.07      | 0.075      | multiple of 0.01
           'maxLength':1                                      | '🌊'      | 'ab'       | at most 1
           'pattern':'^(a+)+$'                                | 'aa'      | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab' | regex pattern
+          'pattern':'^(?!0[0-9])[0-9.]+$'                    | '9.5'     | '09'       | regex pattern
+          'pattern':'^(?=a)a$'                               | 'a'       | 'a\\n'     | regex pattern
+          'pattern':'^(?=a)[a&&[][^]$'                       | 'ab'      | 'a'        | regex pattern
+          'pattern':'^(?!x)','maxLength':1                   | 'a'       | 'ab'       | at most 1
+          'id':'a','const':{'id':'b'}                        | {'id':'b'} | {}        | constant value
           'uniqueItems':true                                 | [1,2]     | [1,1]      | only unique items
           'prefixItems':[{'const':1}],'items':false          | [1]       | [1,1]      | not allow additional items
           'oneOf':[{'minimum':1},{'maximum':3}]              | 0         | 2          | but 2 are valid
@@ -95,22 +101,70 @@ class JsonSchemaTest {
   void a_schema_cannot_make_validation_endless() throws SchemaException {
     assertThat(with("'anyOf':[{'$ref':'#'},{'$ref':'#'}]").decode(prefixed("1"), null).error())
         .contains("too many steps");
-    assertThat(roundTrip(with("'pattern':'((a{999}){999}){999}'"), "'b'")).isEqualTo("\"b\"");
+    assertThatThrownBy(() -> encode(with("'pattern':'((a{999}){999}){999}'"), "'b'"))
+        .hasMessageContaining("regex pattern");
+    for (String pattern :
+        List.of("(?=a)(.*a){20}b", "(?=a)" + "(|)".repeat(26) + "^$", "(?=a)((){9999}){9999}b")) {
+      assertThatThrownBy(
+              () -> encode(with("'pattern':'" + pattern + "'"), "'" + "a".repeat(28) + "'"))
+          .as(pattern)
+          .hasMessageContaining("too many steps");
+    }
   }
 
   @Test
-  void what_cannot_be_checked_refuses_nothing() throws SchemaException {
+  void a_value_is_valid_if_one_reading_of_the_schema_allows_it() throws SchemaException {
     for (String keywords :
         List.of(
-            "'pattern':'^(?!x)'",
             "'not':{'pattern':'^(?=x)'}",
             "'oneOf':[{'format':'date'},{'format':'email'}]",
-            "'$ref':'#/definitions/s','maxLength':1,'definitions':{'s':{'type':'string'}}",
-            "'oneOf':[{'$ref':'a.json'},{'$ref':'b.json'}]")) {
+            "'$ref':'#/definitions/s','maxLength':1,'definitions':{'s':{'type':'string'}}")) {
       assertThat(roundTrip(with(keywords), "'2024-05-31'"))
           .as(keywords)
           .isEqualTo(json("'2024-05-31'"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          '$ref':'a.json'                  | 1       | the $ref a.json was not found
+          '$ref':'#/definitions/none'      | 1       | /definitions/none
+          'not':{'pattern':'(?=a)(?#a)'}   | 'a'     | the pattern (?=a)(?#a) is not supported
+          'multipleOf':3                   | 1e-5000 | a number has more than 1000 digits
+          """)
+  void what_cannot_be_checked_is_not_encoded_and_is_shown_with_the_reason(
+      String keywords, String value, String reason) {
+    assertThatThrownBy(() -> encode(with(keywords), value))
+        .hasMessageContainingAll("it cannot be validated", reason);
+    Decoded decoded = with(keywords).decode(prefixed(value), null);
+    assertThat(Known.text(decoded)).isEqualTo(json(value));
+    assertThat(decoded.unchecked()).contains(reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'id':'order'",
+        "'$id':'My order'",
+        "'$id':'#root'",
+        "'$id':''",
+        "'$id':'http://json-schema.org/draft-07/schema#'",
+        "'$id':'shop/order.json'",
+        "'$id':'urn:shop:order'",
+        "'nullable':true,'required':true",
+        "'properties':{'b':{'$id':'#/properties/b','format':'money'}}"
+      })
+  void the_mistakes_of_generators_do_not_stop_validation(String keywords) throws SchemaException {
+    Schemas schemas =
+        with(
+            keywords
+                + ",'additionalProperties':{'$ref':'#/definitions/n'},'definitions':{'n':{'type':'number'}}");
+    assertThat(roundTrip(schemas, "{'a':1,'b':1}")).isEqualTo(json("{'a':1,'b':1}"));
+    assertThatThrownBy(() -> encode(schemas, "{'a':''}")).hasMessageContaining("number expected");
   }
 
   @Test
@@ -131,13 +185,13 @@ class JsonSchemaTest {
           Schemas schemas = known.schemas();
           for (JsonNode test : group.get("tests")) {
             count++;
-            String error =
+            Decoded decoded =
                 Known.decode(
-                        schemas,
-                        HexFormat.of().formatHex(test.get("data").toString().getBytes(UTF_8)))
-                    .error();
+                    schemas, HexFormat.of().formatHex(test.get("data").toString().getBytes(UTF_8)));
+            String error = decoded.error() == null ? decoded.unchecked() : decoded.error();
             // These need documents from an address, which is never asked.
-            boolean isUnchecked = schema.toString().contains("http://localhost") && error == null;
+            boolean isUnchecked =
+                schema.toString().contains("http://localhost") && decoded.unchecked() != null;
             if ((error == null) != test.get("valid").asBoolean() && !isUnchecked) {
               wrong.add(
                   draft

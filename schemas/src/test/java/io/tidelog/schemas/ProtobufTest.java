@@ -172,4 +172,43 @@ class ProtobufTest {
     assertThat(encode(schemas, "{'a':0,'b':[1,2]}")).endsWith(8, 0, 18, 2, 1, 2);
     assertThat(roundTrip(schemas, "{'a':0,'b':[1,2]}")).isEqualTo(json("{'a':0,'b':[1,2]}"));
   }
+
+  @Test
+  void field_masks_and_extensions_have_the_forms_of_protobufs_json() throws SchemaException {
+    Schemas schemas =
+        only(
+            """
+            import 'google/protobuf/field_mask.proto';
+            package t;
+            message M { optional google.protobuf.FieldMask mask = 1; extensions 100 to 199; }
+            message N { extend M { repeated M others = 101; } }
+            extend M { optional int32 weight = 100; }\
+            """);
+    assertThat(
+            roundTrip(schemas, "{'mask':'a,homeAddress.zip','[t.weight]':2,'[t.N.others]':[{}]}"))
+        .isEqualTo(
+            json("{'mask':{'paths':['a','home_address.zip']},'[t.weight]':2,'[t.N.others]':[{}]}"));
+  }
+
+  @Test
+  void a_schema_whose_extension_does_not_link_still_opens() {
+    assertThat(text(decode(only("message M {} extend M { optional Gone g = 15; }"), "00 7801")))
+        .isEqualTo(json("{'#unknown':'eAE='}"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          message M { optional string s = 1; }                  | {'#unknown':'CgH/'} | has the field s
+          message M { required group G = 1 {} }                 | {}       | groups are not supported
+          message M { optional group G = 1 {} }                 | {'g':{}} | groups are not supported
+          edition = '2024'; import option 'a.proto';            | {}       | import option is not supported
+          edition = '2099';                                     | {}       | edition 2099 is not supported
+          """)
+  void encoding_rejects_what_it_cannot_check(String schema, String value, String message) {
+    assertThatThrownBy(() -> encode(only(schema), value)).hasMessageContaining(message);
+  }
 }

@@ -88,11 +88,17 @@ class SchemasTest {
         .isEqualTo("0A020801");
 
     write("json/n.json", "{'type':'number'}");
-    write("outside.json", "false");
-    Path schema = write("json/a.json", "{'allOf':[{'$ref':'n.json'},{'$ref':'../outside.json'}]}");
+    write("outside.json", "{'maximum':5}");
+    write("json/b.json", "{'$id':'https://example.org/b.json','minimum':0}");
+    Path schema =
+        write(
+            "json/a.json",
+            "{'allOf':[{'$ref':'n.json'},{'$ref':'../outside.json'},{'$ref':'https://example.org/b.json'}]}");
     Encoder encoder = SchemaFile.read(schema, null).encoder(null);
     assertThat(encoder.encode(" 1 ".getBytes(UTF_8))).asString().isEqualTo("1");
     assertThatThrownBy(() -> encoder.encode("true".getBytes(UTF_8))).hasMessageContaining("number");
+    assertThatThrownBy(() -> encoder.encode("6".getBytes(UTF_8))).hasMessageContaining("maximum");
+    assertThatThrownBy(() -> encoder.encode("-1".getBytes(UTF_8))).hasMessageContaining("minimum");
   }
 
   @Test

@@ -30,6 +30,7 @@ final class Decoding implements AutoCloseable {
   private Schemas schemas;
   private long failures;
   private boolean hasGuessed;
+  private boolean hasUnchecked;
 
   /**
    * Reads the schema files.
@@ -80,6 +81,17 @@ final class Decoding implements AutoCloseable {
                   record.topic(),
                   record.partition(),
                   decoded.error()));
+    }
+    if (decoded.unchecked() != null && !hasUnchecked) {
+      hasUnchecked = true;
+      warnings.accept(
+          "the %s at offset %d of %s-%d is shown without validation, as later ones may be: %s"
+              .formatted(
+                  side.word(),
+                  record.offset(),
+                  record.topic(),
+                  record.partition(),
+                  decoded.unchecked()));
     }
     if (decoded.isGuess() && !hasGuessed) {
       hasGuessed = true;

@@ -12,9 +12,12 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
+import org.apache.avro.io.BinaryDecoder;
 import org.apache.avro.io.BinaryEncoder;
+import org.apache.avro.io.DecoderFactory;
 import org.apache.avro.io.EncoderFactory;
 import org.apache.avro.util.internal.Accessor;
 
@@ -23,13 +26,32 @@ final class AvroWriter {
   /** Trying the branches of nested unions could otherwise take exponential time. */
   private static final int MAX_STEPS = 4 * Decoding.MAX_VALUES;
 
+  private static final Pattern UUID_TEXT =
+      Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
   private int steps;
   private int depth;
 
   /** A default is in Avro's own JSON encoding, where each character of a string is a byte. */
   private boolean isInDefault;
 
+  /** Whether the value names a branch of a union as only Avro's own JSON encoding must. */
+  private boolean looksLikeAvros;
+
+  /** A string that stands for other bytes in Avro's own JSON encoding, or null. */
+  private JsonValue bytesAsText;
+
   void write(Schema schema, JsonValue value, ByteArrayOutputStream out)
+      throws SchemaException, IOException {
+    writeTo(schema, value, out);
+    if (looksLikeAvros && bytesAsText != null) {
+      throw bytesAsText.problem(
+          "may be in Avro's own JSON encoding, which is not supported for bytes and decimals."
+              + " Write a decimal as a number, or bytes in Base64 and unions without branch names");
+    }
+  }
+
+  private void writeTo(Schema schema, JsonValue value, ByteArrayOutputStream out)
       throws SchemaException, IOException {
     write(schema, value, EncoderFactory.get().directBinaryEncoder(out, null));
   }
@@ -53,19 +75,23 @@ final class AvroWriter {
     switch (schema.getType()) {
       case NULL -> value.require(value.node.isNull(), "null");
       case BOOLEAN -> out.writeBoolean(value.bool());
-      case INT, LONG -> {
-        if (AvroForms.isTime(schema) && value.node.isTextual()) {
-          out.writeLong(AvroForms.parseTime(schema, value));
-        } else if (schema.getType() == Schema.Type.INT) {
-          out.writeLong(value.integer(32, true, "an int"));
-        } else {
-          out.writeLong(value.integer(64, true, "a long"));
-        }
-      }
+      case INT, LONG -> out.writeLong(integer(schema, value));
       case FLOAT -> out.writeFloat((float) value.floating(true));
       case DOUBLE -> out.writeDouble(value.floating(false));
-      case STRING -> out.writeString(value.string());
-      case BYTES -> out.writeBytes(bytes(schema, value));
+      case STRING -> {
+        if (AvroForms.logicalName(schema).equals("uuid")) {
+          uuid(value);
+        }
+        out.writeString(value.string());
+      }
+      case BYTES -> {
+        byte[] bytes = bytes(schema, value);
+        value.require(bytes.length > 0 || AvroForms.decimal(schema) == null, "a decimal");
+        if (AvroForms.logicalName(schema).equals("big-decimal")) {
+          value.require(isBigDecimal(bytes), "the bytes of a big-decimal in Base64");
+        }
+        out.writeBytes(bytes);
+      }
       case FIXED -> out.writeFixed(fixed(schema, value));
       case ENUM -> {
         if (!value.node.isTextual() || !schema.hasEnumSymbol(value.string())) {
@@ -91,6 +117,42 @@ final class AvroWriter {
       }
       case RECORD -> writeRecord(schema, value, out);
       case UNION -> writeUnion(schema, value, out);
+    }
+  }
+
+  private static long integer(Schema schema, JsonValue value) throws SchemaException {
+    if (AvroForms.isTime(schema) && value.node.isTextual()) {
+      return AvroForms.parseTime(schema, value);
+    }
+    long number =
+        schema.getType() == Schema.Type.INT
+            ? value.integer(32, true, "an int")
+            : value.integer(64, true, "a long");
+    if (AvroForms.logicalName(schema).startsWith("time-")) {
+      value.require(AvroForms.formatTime(schema, number) != null, "a time of day");
+    }
+    return number;
+  }
+
+  private static UUID uuid(JsonValue value) throws SchemaException {
+    // The JDK's parser alone pads short groups of digits and truncates long ones.
+    value.require(UUID_TEXT.matcher(value.string()).matches(), "a UUID");
+    return UUID.fromString(value.string());
+  }
+
+  /** It has the unscaled value as bytes, and then the scale as an int. */
+  private static boolean isBigDecimal(byte[] bytes) {
+    BinaryDecoder in = DecoderFactory.get().binaryDecoder(bytes, null);
+    try {
+      int length = in.readInt();
+      if (length <= 0 || length >= bytes.length) {
+        return false;
+      }
+      in.skipFixed(length);
+      in.readInt();
+      return in.isEnd();
+    } catch (IOException _) {
+      return false;
     }
   }
 
@@ -157,8 +219,15 @@ final class AvroWriter {
     SchemaException first = null;
     for (Candidate candidate : candidates) {
       ByteArrayOutputStream trial = new ByteArrayOutputStream();
+      boolean lookedLikeAvros = looksLikeAvros;
+      JsonValue earlierText = bytesAsText;
       try {
-        write(branches.get(candidate.index), candidate.value, trial);
+        Schema branch = branches.get(candidate.index);
+        writeTo(branch, candidate.value, trial);
+        looksLikeAvros |=
+            named.contains(candidate)
+                && (!AvroForms.isAmbiguous(union)
+                    || (AvroForms.decimal(branch) != null && candidate.value.node.isTextual()));
         out.writeIndex(candidate.index);
         out.writeFixed(trial.toByteArray());
         return;
@@ -166,6 +235,8 @@ final class AvroWriter {
         if (steps > MAX_STEPS) {
           throw e;
         }
+        looksLikeAvros = lookedLikeAvros;
+        bytesAsText = earlierText;
         first = first == null ? e : first;
       }
     }
@@ -193,6 +264,12 @@ final class AvroWriter {
       return value.string().getBytes(StandardCharsets.ISO_8859_1);
     }
     LogicalTypes.Decimal decimal = AvroForms.decimal(schema);
+    // Base64 has more characters than a fixed has bytes, so only its decimals are in doubt.
+    if (value.node.isTextual()
+        && !value.string().isEmpty()
+        && (decimal != null || schema.getType() == Schema.Type.BYTES)) {
+      bytesAsText = value;
+    }
     if (decimal == null) {
       return value.base64();
     }
@@ -211,17 +288,11 @@ final class AvroWriter {
   private byte[] fixed(Schema schema, JsonValue value) throws SchemaException {
     int size = schema.getFixedSize();
     if (AvroForms.isUuid(schema) && !isInDefault) {
-      try {
-        UUID uuid = UUID.fromString(value.string());
-        // The JDK pads short groups of digits and truncates long ones.
-        value.require(uuid.toString().equalsIgnoreCase(value.string()), "a UUID");
-        return ByteBuffer.allocate(size)
-            .putLong(uuid.getMostSignificantBits())
-            .putLong(uuid.getLeastSignificantBits())
-            .array();
-      } catch (IllegalArgumentException e) {
-        throw value.expected("a UUID");
-      }
+      UUID uuid = uuid(value);
+      return ByteBuffer.allocate(size)
+          .putLong(uuid.getMostSignificantBits())
+          .putLong(uuid.getLeastSignificantBits())
+          .array();
     }
     byte[] bytes = bytes(schema, value);
     if (AvroForms.decimal(schema) != null

@@ -77,6 +77,7 @@ public final class Decoding {
   int position;
   int limit;
   JsonGenerator json;
+  String unchecked;
 
   private final Text text;
   private final List<Field> fields;
@@ -119,6 +120,11 @@ public final class Decoding {
   /** The full name of the record or message, or null. */
   public String name() {
     return name;
+  }
+
+  /** Why JSON was not validated against its schema; null if it was, and for other formats. */
+  public String unchecked() {
+    return unchecked;
   }
 
   public List<Field> fields() {

@@ -446,7 +446,12 @@ final class JsonCompatibility {
     check.step(1);
     List<JsonNode> rules = new ArrayList<>(all(List.of(schema.path("properties")), name));
     for (Map.Entry<String, JsonNode> pattern : schema.path("patternProperties").properties()) {
-      if (patterns.matches(pattern.getKey(), name).orElse(false)) {
+      Optional<Boolean> matches = patterns.matches(pattern.getKey(), name);
+      if (matches.isEmpty()) {
+        check.warn(
+            "the pattern %.200s is not supported, so its properties were not compared"
+                .formatted(pattern.getKey()));
+      } else if (matches.get()) {
         rules.add(pattern.getValue());
       }
     }

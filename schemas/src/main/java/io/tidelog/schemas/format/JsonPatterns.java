@@ -7,13 +7,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The regular expressions of a JSON Schema, matched in linear time. Not thread-safe. */
+/**
+ * The regular expressions of a JSON Schema, matched in linear time where RE2 can. Not thread-safe.
+ */
 final class JsonPatterns {
   private static final int MAX_PATTERN_CHARS = 1000;
   private static final int MAX_PATTERN_SIZE = 50_000;
 
-  /** The most compiled patterns that are kept, and the largest. */
-  private static final int KEPT = 100;
+  /** Of all compiled patterns that are kept. */
+  private static final int MAX_KEPT_SIZE = 10_000;
 
   private static final Pattern REPEAT = Pattern.compile("\\{(?:\\d+,)?(\\d+),?\\}");
 
@@ -22,33 +24,55 @@ final class JsonPatterns {
     void take(long count) throws SchemaException;
   }
 
-  private final Map<String, Pattern> patterns = new HashMap<>();
+  private record Compiled(int size, Compatibility.Test<String> search) {}
+
+  private final Map<String, Compiled> patterns = new HashMap<>();
   private final Steps steps;
+  private int keptSize;
 
   JsonPatterns(Steps steps) {
     this.steps = steps;
   }
 
-  /** Empty if RE2 does not support the pattern's syntax, or the pattern is too large. */
+  /** Empty if the pattern is invalid or too large, or has a syntax that is not supported. */
   Optional<Boolean> matches(String regex, String text) throws SchemaException {
-    Pattern pattern = patterns.get(regex);
+    Compiled pattern = patterns.get(regex);
     if (pattern == null) {
       steps.take(regex.length());
-      if (sizeBound(regex) > MAX_PATTERN_SIZE) {
+      pattern = linear(regex).or(() -> backtracking(regex)).orElse(null);
+      if (pattern == null) {
         return Optional.empty();
       }
-      try {
-        pattern = Pattern.compile(regex);
-      } catch (PatternSyntaxException e) {
-        return Optional.empty();
-      }
-      steps.take(pattern.programSize());
-      if (pattern.programSize() <= KEPT && patterns.size() < KEPT) {
+      steps.take(pattern.size);
+      if (keptSize + pattern.size + regex.length() <= MAX_KEPT_SIZE) {
+        keptSize += pattern.size + regex.length();
         patterns.put(regex, pattern);
       }
     }
-    steps.take(1 + (long) pattern.programSize() * text.length() / 16);
-    return Optional.of(pattern.matcher(text).find());
+    return Optional.of(pattern.search.holds(text));
+  }
+
+  private Optional<Compiled> linear(String regex) {
+    if (sizeBound(regex) > MAX_PATTERN_SIZE) {
+      return Optional.empty();
+    }
+    try {
+      Pattern pattern = Pattern.compile(regex);
+      return Optional.of(
+          new Compiled(
+              pattern.programSize(),
+              text -> {
+                steps.take(1 + (long) pattern.programSize() * text.length() / 16);
+                return pattern.matcher(text).find();
+              }));
+    } catch (PatternSyntaxException _) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Compiled> backtracking(String regex) {
+    return BacktrackingPattern.of(regex)
+        .map(pattern -> new Compiled(regex.length(), text -> pattern.isFoundIn(text, steps)));
   }
 
   /** RE2 expands counted repeats. Those of groups may nest, so they multiply. */

@@ -164,7 +164,7 @@ final class JsonSchema extends Schema {
     return named;
   }
 
-  private static String resolve(String base, String name) {
+  static String resolve(String base, String name) {
     try {
       return URI.create(base).resolve(name).toString();
     } catch (IllegalArgumentException e) {
@@ -201,11 +201,12 @@ final class JsonSchema extends Schema {
       }
     }
     if (in.limit - start <= MAX_VALIDATED_BYTES) {
-      in.addWork(
-          validation()
-              .check(
-                  JsonValue.parse(Arrays.copyOfRange(in.bytes, start, in.limit)),
-                  in.limit - start));
+      JsonValidation.Outcome outcome =
+          validation().check(JsonValue.parse(Arrays.copyOfRange(in.bytes, start, in.limit)));
+      in.addWork(outcome.steps());
+      in.unchecked = outcome.unchecked();
+    } else {
+      in.unchecked = "it has more than " + MAX_VALIDATED_BYTES + " bytes";
     }
     return root.path("title").isTextual()
         ? SchemaException.shorten(root.get("title").textValue(), 200)
@@ -218,10 +219,16 @@ final class JsonSchema extends Schema {
   }
 
   private byte[] compact(JsonValue value) throws SchemaException {
-    if (value.text.length > MAX_VALIDATED_BYTES) {
-      validation().check(value, value.text.length);
+    Decoding in = new Decoding(value.text, 0, false);
+    byte[] compact = in.run(this, null);
+    String unchecked =
+        value.text.length > MAX_VALIDATED_BYTES
+            ? validation().check(value).unchecked()
+            : in.unchecked;
+    if (unchecked != null) {
+      throw new SchemaException("it cannot be validated: " + unchecked);
     }
-    return new Decoding(value.text, 0, false).run(this, null);
+    return compact;
   }
 
   @Override

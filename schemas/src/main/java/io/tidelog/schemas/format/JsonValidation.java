@@ -20,16 +20,22 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
- * Validates values with networknt's library, within a limit on its work. If the result depends on
- * something that cannot be checked, such as a missing reference or a lookahead, the value is valid.
+ * Validates values with networknt's library, within a limit on its work. A value is valid, invalid
+ * or unchecked. It is unchecked if the validation reaches a part that it cannot apply, such as a
+ * missing reference.
  */
 final class JsonValidation {
   /**
@@ -37,21 +43,36 @@ final class JsonValidation {
    */
   static final String IMPORTED = "https://imported.invalid/";
 
+  private static final Pattern IMPORT =
+      Pattern.compile(Pattern.quote(IMPORTED) + "(\\d{1,4})#(.*)");
+  private static final String META_SCHEMA = "https?://json-schema\\.org/draft[\\w/-]+";
+
   private static final int FREE_STEPS = 100_000;
   private static final int STEPS_PER_BYTE = 100;
   private static final int FAILURE_STEPS = 10;
   private static final int MAX_ERRORS = 10_000;
 
-  /** Passes through the library. */
-  private static final class TooMuchWork extends RuntimeException {
+  /** Passes through the library, which logs exceptions of other types than its own. */
+  private static final class TooMuchWork extends com.networknt.schema.SchemaException {
     private static final long serialVersionUID = 1L;
 
     TooMuchWork() {
-      super(null, null, false, false);
+      super("its validation takes too many steps");
     }
   }
 
+  /**
+   * The result for a value in which no error was found.
+   *
+   * @param unchecked why the validation did not finish; null if the value is valid
+   */
+  record Outcome(long steps, @Nullable String unchecked) {}
+
   private final List<JsonNode> documents;
+
+  /** Of each document. */
+  private final List<String> addresses = new ArrayList<>();
+
   private final SpecificationVersion draft;
   private final SchemaRegistry library;
   private final boolean hasFormats;
@@ -61,7 +82,8 @@ final class JsonValidation {
   private long steps;
 
   /**
-   * @param documents the schema, and then those that it imports. Their drafts are spelled anew.
+   * @param documents the schema, and then those that it imports. Their drafts, ids and references
+   *     are spelled anew.
    */
   JsonValidation(List<JsonNode> documents) {
     this.documents = documents;
@@ -71,7 +93,12 @@ final class JsonValidation {
       if (document instanceof ObjectNode object) {
         object.put("$schema", draftOf(document, draft).getDialectId());
       }
+      if (draftOf(document, draft) != SpecificationVersion.DRAFT_4) {
+        dropOldIds(document);
+      }
+      addresses.add(assignAddress(document));
     }
+    documents.forEach(this::referByAddress);
     SchemaRegistryConfig config =
         SchemaRegistryConfig.builder()
             .preloadSchema(false)
@@ -87,6 +114,53 @@ final class JsonValidation {
                     .schemaRegistryConfig(config)
                     .schemaLoader(new Imports())
                     .nodeReader(new Documents()));
+  }
+
+  /**
+   * The library finds a document and its anchors only by its id, and confuses documents that share
+   * one. So the id is the address, unless it is taken or is no URI.
+   */
+  private String assignAddress(JsonNode document) {
+    String numbered = IMPORTED + addresses.size();
+    String keyword = draftOf(document, draft) == SpecificationVersion.DRAFT_4 ? "id" : "$id";
+    String id = document.path(keyword).asText().replaceFirst("#$", "");
+    if (!(document instanceof ObjectNode object)
+        || id.startsWith("#")
+        || (document.has(keyword) && !document.get(keyword).isTextual())) {
+      return numbered;
+    }
+    String named = JsonSchema.resolve(numbered, id);
+    boolean isUsable =
+        named.matches("[\\w+.-]+:[^#\\s]+")
+            && !named.matches(Pattern.quote(IMPORTED) + "\\d*|" + META_SCHEMA)
+            && !addresses.contains(named);
+    object.put(keyword, isUsable ? named : numbered);
+    return isUsable ? named : numbered;
+  }
+
+  /** After draft 4 an "id" means nothing, but the library throws at it. */
+  private static void dropOldIds(JsonNode node) {
+    if (node instanceof ObjectNode object && object.path("id").isTextual()) {
+      object.remove("id");
+    }
+    node.forEachEntry((name, part) -> {
+      if (!name.equals("const") && !name.equals("enum")) {
+        dropOldIds(part);
+      }
+    });
+    if (node.isArray()) {
+      node.forEach(JsonValidation::dropOldIds);
+    }
+  }
+
+  private void referByAddress(JsonNode node) {
+    Matcher imported = IMPORT.matcher(node.path("$ref").asText());
+    if (imported.matches() && Integer.parseInt(imported.group(1)) < addresses.size()) {
+      String fragment = imported.group(2).isEmpty() ? "" : "#" + imported.group(2);
+      ((ObjectNode) node)
+          .put("$ref", addresses.get(Integer.parseInt(imported.group(1))) + fragment);
+    }
+    node.forEach(this::referByAddress);
   }
 
   /** Without a known $schema, the keywords decide. */
@@ -117,17 +191,15 @@ final class JsonValidation {
     @Override
     public InputStreamSource getSchemaResource(AbsoluteIri iri) {
       String address = iri.toString();
-      if (address.startsWith(IMPORTED)) {
+      if (addresses.contains(address)) {
         byte[] text =
-            documents
-                .get(Integer.parseInt(address.substring(IMPORTED.length())))
-                .toString()
-                .getBytes(StandardCharsets.UTF_8);
+            documents.get(addresses.indexOf(address)).toString().getBytes(StandardCharsets.UTF_8);
         return () -> new ByteArrayInputStream(text);
+      } else if (address.matches(META_SCHEMA)) {
+        return super.getSchemaResource(iri);
       }
-      return address.matches("https?://json-schema\\.org/draft[\\w/-]+")
-          ? super.getSchemaResource(iri)
-          : null;
+      throw new com.networknt.schema.SchemaException(
+          "the $ref %s was not found".formatted(address.replace(IMPORTED, "")));
     }
   }
 
@@ -151,8 +223,12 @@ final class JsonValidation {
 
   private boolean matches(String regex, String text) {
     try {
-      return patterns.matches(regex, text).orElseThrow();
-    } catch (SchemaException e) {
+      return patterns
+          .matches(regex, text)
+          .orElseThrow(() ->
+              new com.networknt.schema.SchemaException(
+                  "the pattern %.200s is not supported".formatted(regex)));
+    } catch (SchemaException _) {
       throw new TooMuchWork();
     }
   }
@@ -165,36 +241,39 @@ final class JsonValidation {
   }
 
   /** Validators need not check formats, so a value is valid if it passes with or without them. */
-  synchronized long check(JsonValue value, int sizeBytes) throws SchemaException {
+  synchronized Outcome check(JsonValue value) throws SchemaException {
     steps = 0;
-    maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * sizeBytes;
-    List<Error> errors = List.of();
+    maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * value.text.length;
+    if (hasHugeNumber(value.node)) {
+      return new Outcome(0, "a number has more than " + JsonValue.MAX_DIGITS + " digits");
+    }
+    List<Error> errors;
     try {
-      if (!hasHugeNumber(value.node)) {
-        errors = errorsOf(root(), value.node, false);
-        errors =
-            !errors.isEmpty() && hasFormats && errorsOf(root(), value.node, true).isEmpty()
-                ? List.of()
-                : errors;
+      errors = errorsOf(root(), value.node, false);
+      if (!errors.isEmpty() && hasFormats && errorsOf(root(), value.node, true).isEmpty()) {
+        errors = List.of();
       }
-    } catch (TooMuchWork | StackOverflowError e) {
+    } catch (TooMuchWork | StackOverflowError _) {
       throw new SchemaException("its validation takes too many steps");
-    } catch (RuntimeException unchecked) {
-      return steps;
+    } catch (RuntimeException e) {
+      // The library throws many types for a schema that it cannot apply.
+      String reason = Objects.requireNonNullElse(e.getMessage(), e.toString());
+      return new Outcome(steps, SchemaException.shorten(reason.replaceFirst("^: ", ""), 400));
     }
     if (!errors.isEmpty()) {
       throw problemOf(errors, value);
     }
-    return steps;
+    return new Outcome(steps, null);
   }
 
   private com.networknt.schema.Schema root() {
     if (root == null) {
       if (documents.stream().anyMatch(JsonValidation::hasHugeNumber)) {
         throw new IllegalArgumentException(
-            "a number has more than " + JsonValue.MAX_DIGITS + " digits");
+            "a number of the schema has more than " + JsonValue.MAX_DIGITS + " digits");
       }
-      root = library.getSchema(SchemaLocation.of(IMPORTED + 0), toJackson3(documents.get(0)));
+      root =
+          library.getSchema(SchemaLocation.of(addresses.getFirst()), toJackson3(documents.get(0)));
     }
     return root;
   }

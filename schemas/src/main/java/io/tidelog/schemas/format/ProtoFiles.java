@@ -30,9 +30,8 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * Links a .proto text and its imports into descriptors. Options, services and extensions do not
- * affect the data that is shown, so they are dropped, and an import that only they need may be
- * missing.
+ * Links a .proto text and its imports into descriptors. Options and services do not affect the
+ * data, so an import that only they need may be missing.
  */
 final class ProtoFiles {
   private final UnaryOperator<String> imports;
@@ -99,7 +98,7 @@ final class ProtoFiles {
       FileDescriptorProto.Builder file = source.toBuilder();
       List<String> wanted = List.copyOf(file.getDependencyList());
       file.setName(name).clearDependency().clearPublicDependency().clearWeakDependency();
-      file.clearService().clearExtension();
+      file.clearService();
       List<FileDescriptor> found = new ArrayList<>();
       for (String path : withStandIns(name, wanted)) {
         FileDescriptor dependency = find(path);
@@ -108,11 +107,26 @@ final class ProtoFiles {
           found.add(dependency);
         }
       }
-      return FileDescriptor.buildFrom(file.build(), found.toArray(FileDescriptor[]::new));
+      return build(file, found.toArray(FileDescriptor[]::new));
     } catch (DescriptorValidationException | IOException e) {
       throw new SchemaException(
           e.getMessage()
               + (unknown.isEmpty() ? "" : " Missing imports: " + String.join(", ", unknown)));
+    }
+  }
+
+  /** A stored schema may have extensions that do not link. Their data stays in unknown fields. */
+  private static FileDescriptor build(FileDescriptorProto.Builder file, FileDescriptor[] imports)
+      throws DescriptorValidationException {
+    var ofData =
+        file.getExtensionList().stream()
+            .filter(field -> !field.getExtendee().contains("google.protobuf."))
+            .toList();
+    FileDescriptorProto plain = file.clearExtension().build();
+    try {
+      return FileDescriptor.buildFrom(file.addAllExtension(ofData).build(), imports);
+    } catch (DescriptorValidationException | IllegalArgumentException _) {
+      return FileDescriptor.buildFrom(plain, imports);
     }
   }
 

@@ -45,7 +45,7 @@ final class ProtoLayout {
     NORMALIZED,
     /** Drops what compilers disagree on: default JSON names, and digits that a float lacks. */
     COMPARABLE,
-    /** Drops the options that {@link DescriptorPrinter} cannot print. */
+    /** Drops the options and visibilities that {@link DescriptorPrinter} cannot print. */
     WITHOUT_CUSTOM_OPTIONS
   }
 
@@ -125,7 +125,7 @@ final class ProtoLayout {
         Comparator.comparingInt(
             oneof -> oneof.getFields().stream().mapToInt(FieldElement::getTag).min().orElse(0));
     return block(
-        "message " + message.getName(),
+        visibility(message) + "message " + message.getName(),
         ranges("reserved ", message.getReserveds().stream().map(Ranges::new).toList()),
         declared(message.getOptions()),
         fields.toString(),
@@ -134,6 +134,13 @@ final class ProtoLayout {
         ranges("extensions ", message.getExtensions().stream().map(this::rangesOf).toList()),
         types(scope, List.copyOf(nested.values())),
         extensions(scope, message.getExtendDeclarations()));
+  }
+
+  private String visibility(TypeElement type) {
+    return Editions.visibilityOf(type.getOptions())
+        .filter(_ -> !is(Style.WITHOUT_CUSTOM_OPTIONS))
+        .map(word -> word + " ")
+        .orElse("");
   }
 
   private boolean isMap(String scope, FieldElement field, MessageElement entry) {
@@ -162,7 +169,7 @@ final class ProtoLayout {
         Comparator.comparingInt(EnumConstantElement::getTag)
             .thenComparing(EnumConstantElement::getName);
     return block(
-        "enum " + type.getName(),
+        visibility(type) + "enum " + type.getName(),
         ranges("reserved ", type.getReserveds().stream().map(Ranges::new).toList())
             + declared(type.getOptions())
             + each(sorted(type.getConstants(), order), this::constant));
@@ -302,6 +309,10 @@ final class ProtoLayout {
                   : range.getLast());
       return range.getFirst()
           + (is(Style.SORTED) && range.getFirst() == range.getLast() ? "" : end);
+    }
+    if (value instanceof String name && name.startsWith(Editions.UNQUOTED)) {
+      // A descriptor does not say how a name was written, and is printed with quotes.
+      return is(Style.COMPARABLE) ? ProtoText.quoted(name.substring(1)) : name.substring(1);
     }
     return value instanceof String name ? ProtoText.quoted(name) : value.toString();
   }

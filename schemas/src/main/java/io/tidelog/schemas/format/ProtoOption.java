@@ -32,7 +32,10 @@ record ProtoOption(List<String> path, Object value) {
   }
 
   static List<ProtoOption> of(List<OptionElement> parsed) {
-    return parsed.stream().map(option -> of(new ArrayList<>(), option)).toList();
+    return parsed.stream()
+        .filter(option -> !option.getName().equals(Editions.VISIBILITY))
+        .map(option -> of(new ArrayList<>(), option))
+        .toList();
   }
 
   private static ProtoOption of(List<String> path, OptionElement option) {

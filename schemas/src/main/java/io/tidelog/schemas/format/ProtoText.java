@@ -9,7 +9,9 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.OneofDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.DescriptorProtos.SymbolVisibility;
 import com.google.protobuf.DescriptorProtos.UninterpretedOption;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -61,7 +63,6 @@ final class ProtoText {
   /** Some clients register a serialized descriptor in place of the text. */
   private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++=*+");
 
-  /** Wire knows no editions. Their grammar is that of proto3. */
   private static final Pattern EDITION =
       Pattern.compile("(?m)^[ \\t]*edition\\s*=\\s*[\"'](\\d{4})[\"']");
 
@@ -105,6 +106,12 @@ final class ProtoText {
     Matcher edition = EDITION.matcher(text.replaceAll("\r(?!\n)", "\n"));
     Optional<String> year = edition.find() ? Optional.of(edition.group(1)) : Optional.empty();
     String known = edition.replaceFirst("syntax = \"proto3\"");
+    if (year.isPresent()) {
+      if (Edition.getDescriptor().findValueByName("EDITION_" + year.get()) == null) {
+        throw new IllegalArgumentException("edition " + year.get() + " is not supported");
+      }
+      known = Editions.asProto3(known, Integer.parseInt(year.get()));
+    }
     return new Parsed(ProtoParser.Companion.parse(Location.get(name), known), year);
   }
 
@@ -183,6 +190,7 @@ final class ProtoText {
   private static EnumDescriptorProto.Builder enumeration(EnumElement parsed, boolean isProto3) {
     EnumDescriptorProto.Builder type = EnumDescriptorProto.newBuilder().setName(parsed.getName());
     options(parsed.getOptions(), type::getOptionsBuilder);
+    visibilityOf(parsed).ifPresent(type::setVisibility);
     List<EnumConstantElement> constants = new ArrayList<>(parsed.getConstants());
     if (isProto3 && !constants.isEmpty() && constants.get(0).getTag() < 0) {
       // Normalizing has sorted them, but a descriptor takes the first value for the default.
@@ -202,6 +210,11 @@ final class ProtoText {
     return type;
   }
 
+  private static Optional<SymbolVisibility> visibilityOf(TypeElement type) {
+    return Editions.visibilityOf(type.getOptions())
+        .map(word -> SymbolVisibility.valueOf("VISIBILITY_" + word.toUpperCase(Locale.ROOT)));
+  }
+
   private static void ranges(
       List<Object> values, Consumer<String> names, BiConsumer<Integer, Integer> ranges) {
     for (Object value : values) {
@@ -210,7 +223,7 @@ final class ProtoText {
       } else if (value instanceof Integer number) {
         ranges.accept(number, number);
       } else {
-        names.accept(value.toString());
+        names.accept(value.toString().replace(Editions.UNQUOTED, ""));
       }
     }
   }
@@ -218,6 +231,7 @@ final class ProtoText {
   private static DescriptorProto.Builder message(MessageElement parsed, boolean isProto3) {
     DescriptorProto.Builder message = DescriptorProto.newBuilder().setName(parsed.getName());
     options(parsed.getOptions(), message::getOptionsBuilder);
+    visibilityOf(parsed).ifPresent(message::setVisibility);
     // These come before the entries of maps, because message indexes count them.
     for (TypeElement type : parsed.getNestedTypes()) {
       if (type instanceof MessageElement nested) {
@@ -262,11 +276,26 @@ final class ProtoText {
           name -> {},
           (first, last) -> message.addExtensionRangeBuilder().setStart(first).setEnd(last + 1));
     }
-    if (!parsed.getGroups().isEmpty()
-        || parsed.getOneOfs().stream().anyMatch(oneof -> !oneof.getGroups().isEmpty())) {
-      message.getOptionsBuilder().addUninterpretedOptionBuilder().setAggregateValue(HAS_GROUPS);
-    }
+    Stream.concat(
+            parsed.getGroups().stream(),
+            parsed.getOneOfs().stream().flatMap(oneof -> oneof.getGroups().stream()))
+        .map(group -> String.valueOf(group.getLabel()))
+        .distinct()
+        .forEach(label ->
+            message
+                .getOptionsBuilder()
+                .addUninterpretedOptionBuilder()
+                .setAggregateValue(HAS_GROUPS)
+                .setIdentifierValue(label));
     return message.addAllExtension(extensions(parsed.getExtendDeclarations()));
+  }
+
+  /** The labels of the groups that were left out of a message, such as "REQUIRED". */
+  static List<String> groupsOf(Descriptor type) {
+    return type.getOptions().getUninterpretedOptionList().stream()
+        .filter(option -> option.getAggregateValue().equals(HAS_GROUPS))
+        .map(UninterpretedOption::getIdentifierValue)
+        .toList();
   }
 
   private static FieldDescriptorProto.Builder addField(

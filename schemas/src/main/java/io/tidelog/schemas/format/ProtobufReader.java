@@ -3,6 +3,7 @@ package io.tidelog.schemas.format;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.WireFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -23,7 +24,6 @@ final class ProtobufReader {
   /** Holds the bytes of the fields that the schema lacks. */
   static final String UNKNOWN = "#unknown";
 
-  private static final long MAX_TIMESTAMP_SECONDS = 253_402_300_799L;
   private static final Place DEFAULT = new Place(0, 0, 0);
 
   /** A field's bytes: the tag from {@code tag}, and the content from {@code start}. */
@@ -47,8 +47,10 @@ final class ProtobufReader {
 
   private final Decoding in;
   private final Map<String, Descriptor> types;
+  private final ExtensionRegistry extensions;
 
-  ProtobufReader(Decoding in, Map<String, Descriptor> types) {
+  ProtobufReader(Decoding in, Map<String, Descriptor> types, ExtensionRegistry extensions) {
+    this.extensions = extensions;
     this.in = in;
     this.types = types;
   }
@@ -77,7 +79,7 @@ final class ProtobufReader {
         }
         int wireType = (int) tag & 7;
         Place place = skip(start, wireType);
-        FieldDescriptor field = type.findFieldByNumber((int) (tag >>> 3));
+        FieldDescriptor field = find(type, (int) (tag >>> 3));
         List<Place> places = found.computeIfAbsent(field, unused -> new ArrayList<>(1));
         if (field == null || wireType == field.getLiteType().getWireType()) {
           places.add(place);
@@ -101,6 +103,14 @@ final class ProtobufReader {
       }
     }
     return new Places(type, found);
+  }
+
+  /** Null for an unknown field. */
+  private FieldDescriptor find(Descriptor type, int number) {
+    var extension =
+        type.isExtendable() ? extensions.findImmutableExtensionByNumber(type, number) : null;
+    FieldDescriptor own = type.findFieldByNumber(number);
+    return own == null && extension != null ? extension.descriptor : own;
   }
 
   private Place skip(int tag, int wireType) throws SchemaException {
@@ -129,6 +139,11 @@ final class ProtobufReader {
 
   private void fields(Places places) throws SchemaException, IOException {
     List<FieldDescriptor> fields = new ArrayList<>(places.type.getFields());
+    if (places.type.isExtendable()) {
+      places.all.keySet().stream()
+          .filter(key -> key != null && key.isExtension())
+          .forEach(fields::add);
+    }
     fields.sort(Comparator.comparingInt(FieldDescriptor::getNumber));
     // A field that is absent takes time too.
     for (int i = 0; i < fields.size() / 64; i++) {
@@ -136,7 +151,8 @@ final class ProtobufReader {
     }
     for (FieldDescriptor field : fields) {
       if (!places.of(field).isEmpty() || !field.hasPresence()) {
-        in.json.writeFieldName(field.getName());
+        in.json.writeFieldName(
+            field.isExtension() ? "[" + field.getFullName() + "]" : field.getName());
         field(field, places.of(field));
       } else if (field.isRequired()) {
         throw in.mismatch("the required field " + field.getName() + " is missing");
@@ -253,7 +269,7 @@ final class ProtobufReader {
       case "Timestamp", "Duration" -> {
         long seconds = number(type.findFieldByNumber(1), places.last(1));
         long nanos = number(type.findFieldByNumber(2), places.last(2));
-        if (seconds > MAX_TIMESTAMP_SECONDS || seconds < -MAX_TIMESTAMP_SECONDS) {
+        if (!ProtobufSchema.isValidTime(name, seconds, nanos)) {
           return false;
         }
         BigDecimal exact = BigDecimal.valueOf(seconds).add(BigDecimal.valueOf(nanos, 9));

@@ -9,6 +9,8 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
 import io.tidelog.schemas.format.ProtoLayout.Style;
 import java.io.IOException;
@@ -34,7 +36,14 @@ final class ProtobufSchema extends Schema {
   private static final Pattern DATA_EXTENSION =
       Pattern.compile("\\bextend (?!\\.?google\\.protobuf\\.)");
 
+  private static final Set<String> OWN_FORMS =
+      Set.of("Any", "Duration", "FieldMask", "ListValue", "Struct", "Timestamp", "Value");
+
+  private static final int MAX_NANOS = 999_999_999;
+  private static final long MAX_DURATION_SECONDS = 315_576_000_000L;
+
   private final FileDescriptor file;
+  private final ExtensionRegistry extensions = ExtensionRegistry.newInstance();
 
   /** By full name. Those of the file come before the imported ones. */
   private final Map<String, Descriptor> messages = new LinkedHashMap<>();
@@ -58,8 +67,10 @@ final class ProtobufSchema extends Schema {
     ProtoFiles files = new ProtoFiles(references, imports);
     ProtobufSchema schema = new ProtobufSchema(text, files);
     schema.add(schema.file.getMessageTypes());
+    schema.addExtensions(schema.file.getExtensions());
     for (FileDescriptor imported : schema.imported) {
       schema.add(imported.getMessageTypes());
+      schema.addExtensions(imported.getExtensions());
     }
     return schema;
   }
@@ -72,21 +83,49 @@ final class ProtobufSchema extends Schema {
         throw new SchemaException("the map entry " + type.getName() + " lacks a key or a value");
       }
       add(type.getNestedTypes());
+      addExtensions(type.getExtensions());
     }
   }
 
-  /** The name of one of the types that come with Protobuf; empty for any other. */
+  private void addExtensions(List<FieldDescriptor> fields) {
+    for (FieldDescriptor field : fields) {
+      if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+        extensions.add(field, DynamicMessage.getDefaultInstance(field.getMessageType()));
+      } else {
+        extensions.add(field);
+      }
+    }
+  }
+
+  /** The name of a type that has a JSON form of its own; empty for any other. */
   static String wellKnownName(Descriptor type) {
-    return type.getFile().getName().startsWith("google/protobuf/")
-            && ProtoFiles.wellKnown(type.getFile().getName()) == type.getFile()
-        ? (type.getFile().getName().endsWith("wrappers.proto") ? "wrapper" : type.getName())
-        : "";
+    String path = type.getFile().getName();
+    if (!path.startsWith("google/protobuf/") || ProtoFiles.wellKnown(path) != type.getFile()) {
+      return "";
+    }
+    return path.endsWith("wrappers.proto")
+        ? "wrapper"
+        : OWN_FORMS.contains(type.getName()) ? type.getName() : "";
+  }
+
+  /** Whether a Timestamp or a Duration is within the range that its .proto file states. */
+  static boolean isValidTime(String name, long seconds, long nanos) {
+    if (name.equals("Timestamp")) {
+      return seconds >= -62_135_596_800L
+          && seconds <= 253_402_300_799L
+          && nanos >= 0
+          && nanos <= MAX_NANOS;
+    }
+    return seconds >= -MAX_DURATION_SECONDS
+        && seconds <= MAX_DURATION_SECONDS
+        && Math.abs(nanos) <= MAX_NANOS
+        && Long.signum(seconds) * Long.signum(nanos) >= 0;
   }
 
   @Override
   String read(Decoding in, boolean isPrefixed, String message) throws SchemaException, IOException {
     Descriptor type = isPrefixed ? readIndexes(in, message) : find(message);
-    new ProtobufReader(in, messages).read(type);
+    new ProtobufReader(in, messages, extensions).read(type);
     return type.getFullName();
   }
 
@@ -182,7 +221,7 @@ final class ProtobufSchema extends Schema {
           coded.writeSInt32NoTag(index);
         }
       }
-      new ProtobufWriter(messages).message(type, value).writeTo(coded);
+      new ProtobufWriter(messages, extensions).message(type, value).writeTo(coded);
       coded.flush();
     };
   }

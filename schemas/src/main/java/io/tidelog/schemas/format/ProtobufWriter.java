@@ -8,19 +8,25 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /** Builds a Protobuf message from JSON. */
 final class ProtobufWriter {
   private final Map<String, Descriptor> types;
+  private final ExtensionRegistry extensions;
 
-  ProtobufWriter(Map<String, Descriptor> types) {
+  ProtobufWriter(Map<String, Descriptor> types, ExtensionRegistry extensions) {
+    this.extensions = extensions;
     this.types = types;
   }
 
@@ -40,14 +46,34 @@ final class ProtobufWriter {
             default -> 1;
           };
       set(message, type.findFieldByNumber(kind), value);
-    } else if ((name.equals("Timestamp") || name.equals("Duration")) && !value.node.isObject()) {
-      setTime(message, name.equals("Duration"), value);
+    } else if (name.equals("Timestamp") || name.equals("Duration")) {
+      if (value.node.isObject()) {
+        fields(message, value, false);
+      } else {
+        setTime(message, name.equals("Duration"), value);
+      }
+      long seconds = (long) message.getField(type.findFieldByNumber(1));
+      int nanos = (int) message.getField(type.findFieldByNumber(2));
+      value.require(
+          ProtobufSchema.isValidTime(name, seconds, nanos), "a " + name + " in its valid range");
+    } else if (name.equals("FieldMask") && value.node.isTextual()) {
+      for (String path : value.string().split(",", -1)) {
+        value.require(path.matches("[\\w.*]*"), "paths such as \"name,homeAddress.zip\"");
+        if (!path.isEmpty()) {
+          message.addRepeatedField(
+              type.findFieldByNumber(1),
+              path.replaceAll("(?<=.)[A-Z]", "_$0").toLowerCase(Locale.ROOT));
+        }
+      }
     } else if (name.equals("Any") && value.node.has("@type")) {
       String url = value.field("@type").string();
       Descriptor packed = types.get(url.substring(url.lastIndexOf('/') + 1));
       value.field("@type").require(packed != null, "a message of the schema or its imports");
+      value.field("@type").require(url.contains("/"), "type.googleapis.com/" + url);
+      boolean hasFields = ProtobufSchema.wellKnownName(packed).isEmpty();
+      value.require(hasFields || value.node.size() <= 2, "only \"@type\" and \"value\"");
       DynamicMessage content =
-          ProtobufSchema.wellKnownName(packed).isEmpty()
+          hasFields
               ? fields(DynamicMessage.newBuilder(packed), value, true)
               : message(packed, value.field("value"));
       message.setField(type.findFieldByNumber(1), url);
@@ -64,14 +90,12 @@ final class ProtobufWriter {
     for (String name : value.names("an object")) {
       JsonValue part = value.field(name);
       if (name.equals(ProtobufReader.UNKNOWN)) {
-        try {
-          message.setUnknownFields(UnknownFieldSet.parseFrom(part.base64()));
-        } catch (InvalidProtocolBufferException e) {
-          throw part.expected("Protobuf fields in Base64");
-        }
+        message.setUnknownFields(unknownFields(type, part));
       } else if (!isPacked || !name.equals("@type")) {
         FieldDescriptor field = find(type, name, part);
-        if (!name.equals(field.getName()) && value.node.has(field.getName())) {
+        if (!field.isExtension()
+            && !name.equals(field.getName())
+            && value.node.has(field.getName())) {
           throw part.problem("repeats the field " + field.getName());
         }
         if (part.node.isNull() && !takesNull(field)) {
@@ -84,6 +108,9 @@ final class ProtobufWriter {
         set(message, field, part);
       }
     }
+    if (ProtoText.groupsOf(type).contains("REQUIRED")) {
+      throw value.problem("needs a group, and groups are not supported");
+    }
     for (FieldDescriptor field : type.getFields()) {
       if (field.isRequired() && !message.hasField(field)) {
         throw value.field(field.getName()).problem("is missing, and is required");
@@ -92,14 +119,41 @@ final class ProtobufWriter {
     return message.buildPartial();
   }
 
-  private static boolean takesNull(FieldDescriptor field) {
-    return !field.isRepeated()
-        && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-        && ProtobufSchema.wellKnownName(field.getMessageType()).equals("Value");
+  /** A reader would take one with a known number for that field, which nothing has checked. */
+  private static UnknownFieldSet unknownFields(Descriptor type, JsonValue value)
+      throws SchemaException {
+    try {
+      UnknownFieldSet unknown = UnknownFieldSet.parseFrom(value.base64());
+      for (int number : unknown.asMap().keySet()) {
+        if (type.findFieldByNumber(number) != null) {
+          throw value.problem(
+              "has the field %s, which the schema knows. Decode the record with this schema"
+                  .formatted(type.findFieldByNumber(number).getName()));
+        }
+      }
+      return unknown;
+    } catch (InvalidProtocolBufferException _) {
+      throw value.expected("Protobuf fields in Base64");
+    }
   }
 
-  private static FieldDescriptor find(Descriptor type, String name, JsonValue part)
+  private static boolean takesNull(FieldDescriptor field) {
+    return !field.isRepeated()
+        && switch (field.getJavaType()) {
+          case MESSAGE -> ProtobufSchema.wellKnownName(field.getMessageType()).equals("Value");
+          case ENUM -> field.getEnumType().getFullName().equals("google.protobuf.NullValue");
+          default -> false;
+        };
+  }
+
+  private FieldDescriptor find(Descriptor type, String name, JsonValue part)
       throws SchemaException {
+    if (name.startsWith("[") && name.endsWith("]")) {
+      var extension = extensions.findImmutableExtensionByName(name.substring(1, name.length() - 1));
+      if (extension != null && extension.descriptor.getContainingType() == type) {
+        return extension.descriptor;
+      }
+    }
     FieldDescriptor named = type.findFieldByName(name);
     if (named != null) {
       return named;
@@ -111,7 +165,11 @@ final class ProtobufWriter {
     }
     List<String> known = type.getFields().stream().map(FieldDescriptor::getName).toList();
     throw part.problem(
-        "is not a field of %s, which has %s".formatted(type.getName(), String.join(", ", known)));
+        "is not a field of %s, which has %s%s"
+            .formatted(
+                type.getName(),
+                String.join(", ", known),
+                ProtoText.groupsOf(type).isEmpty() ? "" : ". Its groups are not supported"));
   }
 
   private void set(DynamicMessage.Builder message, FieldDescriptor field, JsonValue value)
@@ -119,6 +177,7 @@ final class ProtobufWriter {
     if (field.isMapField()) {
       FieldDescriptor keyField = field.getMessageType().findFieldByNumber(1);
       FieldDescriptor valueField = field.getMessageType().findFieldByNumber(2);
+      Set<Object> keys = new HashSet<>();
       for (String key : value.names("an object")) {
         boolean isBoolean =
             keyField.getType() == FieldDescriptor.Type.BOOL
@@ -126,6 +185,9 @@ final class ProtobufWriter {
         JsonValue keyValue =
             value.field(
                 key, isBoolean ? BooleanNode.valueOf(key.equals("true")) : new TextNode(key));
+        if (!keys.add(single(keyField, keyValue))) {
+          throw keyValue.problem("repeats a key of the map");
+        }
         message.addRepeatedField(
             field,
             DynamicMessage.newBuilder(field.getMessageType())
@@ -153,14 +215,18 @@ final class ProtobufWriter {
       case BOOL -> value.bool();
       case STRING -> value.string();
       case BYTES -> ByteString.copyFrom(value.base64());
-      case ENUM -> constant(field.getEnumType(), value);
+      case ENUM -> constant(field, value);
       case MESSAGE, GROUP -> message(field.getMessageType(), value);
     };
   }
 
-  private static EnumValueDescriptor constant(EnumDescriptor type, JsonValue value)
+  private static EnumValueDescriptor constant(FieldDescriptor field, JsonValue value)
       throws SchemaException {
-    if (value.node.isInt()) {
+    EnumDescriptor type = field.getEnumType();
+    // A reader leaves the field unset if a closed enum lacks the number.
+    if (value.node.isInt()
+        && (!field.legacyEnumFieldTreatedAsClosed()
+            || type.findValueByNumber(value.node.intValue()) != null)) {
       return type.findValueByNumberCreatingIfUnknown(value.node.intValue());
     }
     EnumValueDescriptor known =
