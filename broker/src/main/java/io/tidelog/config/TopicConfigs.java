@@ -78,7 +78,13 @@ public final class TopicConfigs {
         LogConfig.validate(stored, all, Map.of("remote.storage.enable", "false"), true);
       }
     } catch (ConfigException e) {
-      throw new InvalidConfigurationException(e.getMessage(), e);
+      boolean isSmallSegment = e.getMessage().contains(" segment.bytes: Value must be at least");
+      throw new InvalidConfigurationException(
+          e.getMessage()
+              + (isSmallSegment
+                  ? ". For smaller segments in a test, set internal.segment.bytes."
+                  : ""),
+          e);
     }
   }
 

@@ -108,7 +108,11 @@ class TopicAdminAnswersTest {
   void configs_that_make_no_sense_are_refused() throws Exception {
     assertRefused(with("a", "no.such.config", "1"), Errors.INVALID_CONFIG, "no.such.config");
     assertRefused(with("a", "retention.ms", "soon"), Errors.INVALID_CONFIG, "retention.ms");
-    assertRefused(with("a", "segment.bytes", "1"), Errors.INVALID_CONFIG, "segment.bytes");
+    assertRefused(
+        with("a", "segment.bytes", "1"),
+        Errors.INVALID_CONFIG,
+        "at least 1048576",
+        "set internal.segment.bytes");
     assertRefused(with("a", "retention.ms", null), Errors.INVALID_CONFIG, "retention.ms");
     assertRefused(
         with("a", "remote.storage.enable", "true"), Errors.INVALID_CONFIG, "tiered storage");

@@ -17,6 +17,11 @@ final class IndexDump implements FileDump {
     TIMES
   }
 
+  private static final String WHY_EMPTY =
+      "A running broker keeps up to 4 KiB of the active segment's index in memory, and writes it when"
+          + " the segment rolls or the broker shuts down. A segment below index.interval.bytes needs"
+          + " no entry.";
+
   private final Disk disk;
   private final Path file;
   private final long baseOffset;
@@ -48,7 +53,9 @@ final class IndexDump implements FileDump {
                       .with("offset", walk.offset());
             });
       }
-      if (walk.unusedBytes() > 0) {
+      if (index.sizeBytes() == 0) {
+        rows.row(Row.of("empty").with("message", WHY_EMPTY));
+      } else if (walk.unusedBytes() > 0) {
         rows.row(
             Row.of("unused").with("position", walk.position()).with("bytes", walk.unusedBytes()));
       }

@@ -101,4 +101,14 @@ class DumpShowsIndexesTest {
     assertThat(run.lines().get(2))
         .endsWith("at byte 12: a partial entry of length 5, expected 12 bytes");
   }
+
+  @Test
+  void an_empty_index_is_explained() throws IOException {
+    CommandRun run = dump("00000000000000000000.index", ByteBuffer.allocate(0));
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+    assertThat(run.lines().get(1))
+        .startsWith("empty")
+        .contains("in memory", "index.interval.bytes");
+  }
 }
