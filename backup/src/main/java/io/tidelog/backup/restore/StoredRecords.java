@@ -1,5 +1,6 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.Point;
@@ -8,12 +9,17 @@ import io.tidelog.inspect.StoredTransactions;
 import io.tidelog.inspect.TransactionSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -120,6 +126,34 @@ public final class StoredRecords {
             }
           }
         });
+  }
+
+  /**
+   * The codec that compresses the most bytes in the largest run of these logs. Some producers send
+   * small batches uncompressed, so the result is NONE only if no batch there is compressed.
+   */
+  public CompressionType codecOf(List<LogCopy> logs) throws IOException {
+    List<Run> largest =
+        logs.stream()
+            .flatMap(log -> log.runs().stream())
+            .max(Comparator.comparingInt(Run::sizeBytes))
+            .stream()
+            .toList();
+    Map<CompressionType, Integer> bytes = new EnumMap<>(Map.of(CompressionType.NONE, 0));
+    try (Download download = new Download(reader.archive, largest)) {
+      for (Run run : largest) {
+        for (MutableRecordBatch batch :
+            MemoryRecords.readableRecords(download.next(run)).batches()) {
+          bytes.merge(
+              batch.compressionType(),
+              batch.isCompressed() ? batch.sizeInBytes() : 0,
+              Integer::sum);
+        }
+      }
+    } catch (BadObjectException _) {
+      return CompressionType.LZ4; // Reading the records reports the damage, or finds another copy.
+    }
+    return Collections.max(bytes.entrySet(), Map.Entry.comparingByValue()).getKey();
   }
 
   /** The first offset of a batch's transaction; its own if it has none. */

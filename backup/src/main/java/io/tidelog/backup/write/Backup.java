@@ -527,7 +527,7 @@ final class Backup {
       long cutMs,
       boolean endsPurge)
       throws IOException {
-    packer.flush();
+    packer.finish();
     long timeMs = cutMs;
     List<Point.Entry> earlier = new ArrayList<>();
     if (head != null) {

@@ -83,6 +83,16 @@ final class Packer {
     return newest;
   }
 
+  /** Flushes, and frees the buffer, which a single burst would otherwise hold for ever. */
+  void finish() throws IOException {
+    flush();
+    bytes = new byte[0];
+  }
+
+  int capacityBytes() {
+    return bytes.length;
+  }
+
   void flush() throws IOException {
     if (size > 0) {
       isSealed = true;

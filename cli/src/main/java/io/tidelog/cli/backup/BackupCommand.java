@@ -161,13 +161,15 @@ public final class BackupCommand {
     private int list(Archive archive) throws IOException {
       List<Point.Entry> points = StoreOptions.pointsOf(archive);
       List<Row> rows = new ArrayList<>();
+      Output output = format.open(streams);
       Point ofOwner = null;
       for (int i = points.size() - 1; i >= 0; i--) {
         Point.Entry one = points.get(i);
         if (ofOwner == null || one.number() < ofOwner.firstOwn()) {
           try {
             ofOwner = archive.point(one.number());
-          } catch (BadObjectException unknown) {
+          } catch (BadObjectException e) {
+            output.note(e.getMessage() + ", so point " + one.number() + " cannot be restored.");
             ofOwner = null;
           }
         }
@@ -184,7 +186,7 @@ public final class BackupCommand {
                         : ofOwner.origin().directories().stream().findFirst().orElse(null)));
       }
       Collections.reverse(rows);
-      format.open(streams).table(rows);
+      output.table(rows);
       return ExitCode.OK;
     }
   }

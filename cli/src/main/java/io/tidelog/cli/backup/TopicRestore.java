@@ -179,7 +179,7 @@ record TopicRestore(
             "max.in.flight.requests.per.connection",
             1,
             "compression.type",
-            "lz4",
+            records.codecOf(logs).name,
             "batch.size",
             256 << 10,
             "max.request.size",

@@ -226,6 +226,17 @@ class BackupCommandsTest {
   }
 
   @Test
+  void a_restored_topic_has_the_codec_of_its_source() throws IOException {
+    start("data");
+    ok("x".repeat(1000) + "\n", "produce orders --client compression.type=zstd @");
+    point(broker);
+
+    ok("restore ~/store --topic orders --as back --execute @");
+
+    assertThat(ok("dump ~/data/back-0/00000000000000000000.log")).containsIgnoringCase("zstd");
+  }
+
+  @Test
   void a_deleted_topic_returns_under_another_name_without_its_uncommitted_records()
       throws Exception {
     start("data");
