@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
       "  transactions    12 producers commit one record each, as fast as they can",
       "  idle            no clients",
       "  highest         steady, as fast as the consumers get the records",
-      "  keyed-N         keyed over N partitions (5000)",
+      "  keyed-N         keyed over N partitions (5000), at 1,000 records/s",
       "  keyed-highest   keyed, as fast as the consumers get the records; also with -N",
       "  transactions-N  N transactions a second",
       "  bulk            36,000 records/s in large batches",

@@ -39,8 +39,10 @@ final class Shapes {
     return traffic(WIDE, new Producers(4, linger(13), BATCH_BYTES, false), FOUR, 9000);
   }
 
+  /** Over thousands of partitions each record is a batch, which costs several times as much. */
   Clients keyed(OptionalInt partitions) throws Exception {
-    return traffic(keyedTopic(partitions), keyedProducers(), FOUR, 4500);
+    int perSecond = partitions.isEmpty() ? 4500 : 1000;
+    return traffic(keyedTopic(partitions), keyedProducers(), FOUR, perSecond);
   }
 
   /**
