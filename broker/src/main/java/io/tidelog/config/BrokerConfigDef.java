@@ -249,6 +249,13 @@ public final class BrokerConfigDef {
         "600000",
         "How often partitions look for idle producer ids. They do so at least every ten minutes.");
     number(
+        "tidelog.journal.file.bytes",
+        INT,
+        "268435456",
+        0,
+        1 << 30,
+        "The limit of each of the two files with which the partitions of a data directory share their syncs. A file takes at most 1% of the disk, and at least 64 KiB. 0 syncs each partition alone.");
+    number(
         "tidelog.scrub.bytes.per.second",
         LONG,
         "8388608",

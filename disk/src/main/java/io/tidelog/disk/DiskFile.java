@@ -70,6 +70,12 @@ public interface DiskFile extends Closeable {
    */
   default void freezeAccessTime() {}
 
+  /**
+   * Lets {@link #sync} leave out the file's times, so that bytes which are overwritten in place
+   * need no commit of the file system. An interrupt then fails a sync.
+   */
+  default void syncOnlyData() {}
+
   /** Cuts the file to this length; no effect if it is shorter. */
   void truncate(long sizeBytes) throws IOException;
 

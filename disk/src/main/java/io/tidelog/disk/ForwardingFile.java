@@ -60,6 +60,11 @@ public abstract class ForwardingFile implements DiskFile {
   }
 
   @Override
+  public void syncOnlyData() {
+    file.syncOnlyData();
+  }
+
+  @Override
   public void truncate(long sizeBytes) throws IOException {
     file.truncate(sizeBytes);
   }

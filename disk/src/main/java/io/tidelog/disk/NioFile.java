@@ -55,6 +55,7 @@ final class NioFile implements DiskFile {
   private final ReentrantLock gathering = new ReentrantLock();
   private volatile FileChannel channel;
   private volatile boolean closed;
+  private volatile boolean syncsTimes = true;
 
   private NioFile(Path path, OpenOption[] options, FileChannel channel, Object fileKey) {
     this.path = path;
@@ -232,10 +233,15 @@ final class NioFile implements DiskFile {
   }
 
   @Override
+  public void syncOnlyData() {
+    syncsTimes = false;
+  }
+
+  @Override
   public void sync() throws IOException {
-    try (AsynchronousFileChannel spare = openSpare()) {
+    try (AsynchronousFileChannel spare = syncsTimes ? openSpare() : null) {
       try {
-        once(NioFile::force, null, 0);
+        once(this::force, null, 0);
       } catch (ClosedChannelException interrupted) {
         if (closed || spare == null || !isAtPath()) {
           throw interrupted;
@@ -393,8 +399,8 @@ final class NioFile implements DiskFile {
     return buffer.isDirect() ? end : Math.min(end, buffer.position() + HEAP_PIECE_BYTES);
   }
 
-  private static long force(FileChannel file, ByteBuffer unused, long position) throws IOException {
-    file.force(true);
+  private long force(FileChannel file, ByteBuffer unused, long position) throws IOException {
+    file.force(syncsTimes);
     return 0;
   }
 }

@@ -37,7 +37,7 @@ class ArrowsTest {
           Set.of("disk", "record", "storage.limit", "embedded.bridge", "testkit.fuzz"),
           Set.of("record.compress", "storage.ids", "storage.runtime"),
           Set.of("storage.checkpoint", "storage.config"),
-          Set.of("storage.scan"),
+          Set.of("storage.scan", "storage.journal"),
           Set.of("storage.filecache"),
           Set.of("storage.segment", "storage.producer", "storage.epoch", "testkit"),
           Set.of("storage.view"),

@@ -100,6 +100,10 @@ abstract class NodeStartup {
         new StateFile(around.disk(), directory.resolve(MetaProperties.CLONE_FILE_NAME), 0).remove();
       }
     }
+    int journalBytes = (int) settings.server().number("tidelog.journal.file.bytes");
+    if (journalBytes > 0) {
+      store.journals().use(journalBytes, storeSettings.checkpointIntervalMs());
+    }
     boolean syncsTransactions = settings.server().syncsDecisions();
     store.syncDecisions(
         topic -> SyncedTopics.decisionsIn(topic, syncsTransactions), syncsTransactions);

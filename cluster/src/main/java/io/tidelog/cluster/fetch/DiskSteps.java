@@ -1,7 +1,6 @@
 package io.tidelog.cluster.fetch;
 
 import io.tidelog.replication.Follower;
-import io.tidelog.storage.log.LogSyncs;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The steps of a fetcher's followers that may sync. Each runs as a job of its log, and the fetcher
- * leaves the follower alone until it has ended. For one thread.
+ * The steps of a fetcher's followers that may sync. Each is a job of its log or a round of the
+ * journal, and the fetcher leaves the follower alone until it has ended. For one thread.
  *
  * <p>The end of a step cannot interrupt a fetch that waits at the leader. So the fetcher first
  * gives new steps a moment, which is enough on most disks, and then keeps its fetches short.
@@ -45,15 +44,14 @@ final class DiskSteps {
   }
 
   /**
-   * @param bytes the size of the records that the job holds
+   * @param bytes the size of the records that the step holds
    */
   void begin(
       FollowedPartition partition,
-      LogSyncs.Job<Follower.Next> job,
+      CompletableFuture<Follower.Next> result,
       Consumer<Follower.Next> then,
       long nowMs,
       int bytes) {
-    CompletableFuture<Follower.Next> result = partition.follower.log().syncs().submit(job);
     running.put(partition, new Step(partition, result, then, nowMs, bytes));
     newestMs = nowMs;
     heldBytes += bytes;

@@ -472,8 +472,13 @@ public final class Fetcher {
             then.accept(partition);
           }
         };
+    LogSyncs syncs = partition.follower.log().syncs();
     diskSteps.begin(
-        partition, () -> isStopped ? Follower.Next.STOP : step.run(), outcome, nowMs, bytes);
+        partition,
+        syncs.submit(() -> isStopped ? Follower.Next.STOP : step.run()),
+        outcome,
+        nowMs,
+        bytes);
   }
 
   private void continueAfter(DiskSteps.Step ended) {
@@ -508,6 +513,22 @@ public final class Fetcher {
 
   /** The next request acknowledges the fetched records. */
   private void syncAndAdvance(FollowedPartition partition) {
+    LogSyncs syncs = partition.follower.log().syncs();
+    Optional<CompletableFuture<Void>> round =
+        syncs.awaitsSync() ? syncs.tryJournal() : Optional.empty();
+    if (round.isEmpty()) {
+      syncRestAndAdvance(partition);
+      return;
+    }
+    diskSteps.begin(
+        partition,
+        round.get().thenApply(_ -> Follower.Next.FETCH),
+        _ -> syncRestAndAdvance(partition),
+        nowMs,
+        0);
+  }
+
+  private void syncRestAndAdvance(FollowedPartition partition) {
     if (partition.follower.mustSync()) {
       sync(partition, this::advance);
     } else {

@@ -32,6 +32,10 @@ import java.util.stream.Collectors;
  *  any other     kept as it is
  * </pre>
  *
+ * <p>While the directory has a journal, {@code tidelog.journal} is its id, and the version is a
+ * text that Kafka and earlier releases reject and print. They would miss the records in the
+ * journal.
+ *
  * <p>Version 0 has {@code broker.id} in place of {@code node.id}. A broker in ZooKeeper mode writes
  * it, and keeps it after its migration to KRaft. It is read if it has a cluster id, and never
  * written.
@@ -61,6 +65,9 @@ public record MetaProperties(
   /** A key in {@code others}: true if the directory's last broker was a Tidelog cluster node. */
   private static final String IN_CLUSTER = "tidelog.cluster";
 
+  private static final String JOURNAL = "tidelog.journal";
+  private static final String JOURNAL_VERSION = "start-and-stop-tidelog-0.9-to-empty-its-journal";
+
   public MetaProperties {
     others = Map.copyOf(others);
   }
@@ -74,6 +81,18 @@ public record MetaProperties(
   public MetaProperties withInCluster(boolean isInCluster) {
     Map<String, String> next = new TreeMap<>(others);
     next.compute(IN_CLUSTER, (key, old) -> isInCluster ? "true" : null);
+    return new MetaProperties(clusterId, nodeId, directoryId, next);
+  }
+
+  /** The id of the directory's journal, if it has one. */
+  public Optional<String> journalId() {
+    return Optional.ofNullable(others.get(JOURNAL));
+  }
+
+  /** Returns a copy with or without a journal. */
+  public MetaProperties withJournalId(Optional<String> id) {
+    Map<String, String> next = new TreeMap<>(others);
+    next.compute(JOURNAL, (_, _) -> id.orElse(null));
     return new MetaProperties(clusterId, nodeId, directoryId, next);
   }
 
@@ -126,7 +145,7 @@ public record MetaProperties(
   /** Replaces the file of this directory, durably. */
   public void write(Disk disk, Path dataDirectory) throws IOException {
     Map<String, String> properties = new HashMap<>(others);
-    properties.put(VERSION, "1");
+    properties.put(VERSION, journalId().isPresent() ? JOURNAL_VERSION : "1");
     properties.put(CLUSTER_ID, clusterId);
     properties.put(NODE_ID, Integer.toString(nodeId));
     directoryId.ifPresent(id -> properties.put(DIRECTORY_ID, id.toString()));
@@ -187,7 +206,9 @@ public record MetaProperties(
           version.trim().equals("0") && left.containsKey(BROKER_ID) && left.containsKey(CLUSTER_ID);
       if (isVersionZero) {
         left.remove(NODE_ID); // Kafka ignores it in this version.
-      } else if (!version.trim().equals("1")) {
+      } else if (version.trim().equals("1")) {
+        left.remove(JOURNAL); // Another program may have run, so the journal is foreign now.
+      } else if (!version.trim().equals(JOURNAL_VERSION)) {
         throw malformed(VERSION, version, "version 1");
       }
       return new MetaProperties(

@@ -136,6 +136,7 @@ public final class LogRewrite {
     try {
       LogView now = handle.openView();
       int rangeEnd = indexOfRange(now) + left.size();
+      handle.leaveJournal();
       // CompactedCopy#dependsOn needs it after a crash.
       handle.replication().saveHighWatermark(now.segment(rangeEnd).baseOffset());
       // A lost marker has counted as an abort, even if it has been restored since.

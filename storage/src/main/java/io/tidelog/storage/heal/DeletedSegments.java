@@ -74,6 +74,7 @@ public final class DeletedSegments {
   private void replace(LogView view, int index) throws IOException {
     view.active().requireFile(); // A volume that is unmounted has lost no records.
     handle.requireSpaceToFinish();
+    handle.leaveJournal();
     int next = index + 1;
     while (isDeleted(view, next)) {
       next++;

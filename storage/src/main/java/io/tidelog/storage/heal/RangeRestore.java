@@ -419,6 +419,7 @@ public final class RangeRestore implements Closeable {
       }
       handle.requireSpaceToFinish();
       handle.sync();
+      handle.leaveJournal();
       // Recovery must not truncate at the rest of the range.
       handle.host().saveRecoveryPoint(log);
       if (log.settings().compacts()) {

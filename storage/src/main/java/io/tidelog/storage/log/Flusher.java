@@ -30,7 +30,10 @@ final class Flusher {
   private volatile long recoveryPoint;
   private volatile long lastFlushMs;
 
-  /** The records below this offset are durable, even if a full disk holds the recovery point. */
+  /**
+   * The segments have synced the records below this offset, even if a full disk holds the recovery
+   * point.
+   */
   private volatile long syncedEnd;
 
   /** The offset after the last decision of a transaction. Changed under the log's lock. */
@@ -96,8 +99,8 @@ final class Flusher {
     decidedEnd = end;
   }
 
-  boolean hasUnsyncedDecision() {
-    return decidedEnd > syncedEnd;
+  long decidedEnd() {
+    return decidedEnd;
   }
 
   /** Whether flush.messages or flush.ms requires a flush. */

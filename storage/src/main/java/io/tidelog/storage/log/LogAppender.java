@@ -229,13 +229,13 @@ public final class LogAppender {
       state.flusher.decided(end);
     }
     long highWatermark =
-        !state.replication.isReplica() && !state.flusher.hasUnsyncedDecision() && !commitsBySync()
+        !state.replication.isReplica() && !state.hasUnsyncedDecision() && !commitsBySync()
             ? end
             : before.highWatermark();
     long stable = state.lastStableOffset(before.start(), highWatermark);
     state.publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
     if (isDecision && state.replication.kind() == Kind.LEADER) {
-      state.syncs.flushSoon(); // A follower asks for that after its whole response.
+      state.syncs.flushDecisionSoon(); // A follower asks for that after its whole response.
     }
     state.syncs.appended(batch.sizeBytes());
     return Appended.now(batch, before.start());
@@ -247,10 +247,10 @@ public final class LogAppender {
     cached.appending(state.view().end(), nowMs);
   }
 
-  /** Each sync checks that the file still exists, but these acknowledgements wait for none. */
+  /** A sync of the segment checks that it still exists, but few acknowledgements wait for one. */
   @GuardedBy("lock")
   private void requireFile(Segment active) throws IOException {
-    if (!commitsBySync() && Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
+    if (Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
       try {
         active.requireFile();
       } catch (IOException e) {

@@ -79,6 +79,12 @@ public sealed interface LogHandle permits LogState {
   /** Makes all appends so far durable. A failed fsync closes the log. */
   void sync() throws IOException;
 
+  /**
+   * Syncs what the journal has of this log, and durably voids it there. Call it between flushes,
+   * before a segment is truncated, replaced, moved, or created below the active one.
+   */
+  void leaveJournal() throws IOException;
+
   /** A change that fails halfway closes the log, so on a full disk it does not begin. */
   void requireSpaceToFinish() throws IOException;
 

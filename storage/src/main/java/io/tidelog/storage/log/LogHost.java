@@ -3,6 +3,7 @@ package io.tidelog.storage.log;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.Journal;
 import io.tidelog.storage.producer.ActiveProducer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,4 +93,10 @@ public interface LogHost {
 
   /** Runs the syncs of the logs. */
   SyncService syncService();
+
+  /** The journal of a log's data directory, if the store uses one. */
+  Optional<Journal> journalOf(Path folder);
+
+  /** Whether a log that is being recovered may end before records that a journal acknowledged. */
+  boolean endsBeforeJournal(Path folder, TopicPartition partition, long end);
 }

@@ -149,6 +149,9 @@ final class LogState implements LogHandle {
     }
     if (!next.hasSegmentsOf(view)) {
       replication.checkEpochsIn(next);
+      BrokenInvariant.check(
+          !syncs.journal.hasEntries() || next.continues(view),
+          "a log leaves the journal before it changes what it has written");
     }
     boolean hasSameStartAndSegments = next.hasSegmentsOf(view) && next.start() == view.start();
     view = next;
@@ -312,7 +315,9 @@ final class LogState implements LogHandle {
     flushLock.lock();
     try {
       LogView flushed = openView();
+      int epoch = epochs.latest();
       syncs.trackFlush(() -> flusher.flush(flushed));
+      syncs.journal.flushed(flushed, epoch, host().journalOf(flushed.directory()));
       listSegments(flushed);
       flushFailure = Optional.empty();
     } catch (IOException e) {
@@ -320,6 +325,18 @@ final class LogState implements LogHandle {
     } finally {
       flushLock.unlock();
     }
+  }
+
+  @Override
+  public void leaveJournal() throws IOException {
+    BrokenInvariant.check(flushLock.isHeldByCurrentThread(), "a barrier holds the flush lock");
+    syncs.journal.leave(() -> {
+      try {
+        flusher.syncRecords(openView());
+      } catch (IOException e) {
+        throw flushFailed(e);
+      }
+    });
   }
 
   /** Lets startup tell a missing segment from compaction. */
@@ -367,12 +384,17 @@ final class LogState implements LogHandle {
   }
 
   /** On a single node, what is durable is committed. */
-  private void commitSynced() {
+  void commitSynced() {
     if (!replication.isReplica()) {
       // Under the lock, because an append that has seen an unsynced decision may be in progress,
       // and because a truncation may have followed the sync.
       betweenAppends(() -> advanceHighWatermark(durableEnd()));
     }
+  }
+
+  /** The same, but returns false instead of waiting long for the lock. */
+  boolean tryCommitSynced() {
+    return tryBetweenAppends(replication.isReplica() ? () -> {} : this::commitSynced);
   }
 
   /** Like {@link #sync}, and calls the listeners if the log is closed. */
@@ -394,9 +416,17 @@ final class LogState implements LogHandle {
 
   long durableEnd() {
     long end = view.end(); // Read first: a decision is noted before it is published.
-    return settings.durability() == Durability.FSYNC || flusher.hasUnsyncedDecision()
-        ? flusher.syncedEnd()
-        : end;
+    return settings.durability() == Durability.FSYNC || hasUnsyncedDecision() ? syncedEnd() : end;
+  }
+
+  /** The offset below which the records are durable, in the segments or in the journal. */
+  long syncedEnd() {
+    long journaled = syncs.journal.syncedEnd(); // Read first: a barrier syncs before it resets it.
+    return Math.max(journaled, flusher.syncedEnd());
+  }
+
+  boolean hasUnsyncedDecision() {
+    return flusher.decidedEnd() > syncedEnd();
   }
 
   Optional<IOException> flushFailure() {

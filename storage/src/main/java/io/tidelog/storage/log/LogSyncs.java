@@ -4,6 +4,7 @@ import io.tidelog.disk.GuardedBy;
 import io.tidelog.storage.config.Durability;
 import io.tidelog.storage.log.SyncService.Urgency;
 import io.tidelog.storage.pace.Backoff;
+import io.tidelog.storage.pace.Gathering;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -12,7 +13,6 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -29,13 +29,10 @@ import java.util.concurrent.locks.ReentrantLock;
  *   <li>Only the end of a sync completes a job, however long that takes.
  * </ul>
  *
- * <p>Producers that wait for each acknowledgement would split into two alternating groups, each
- * waiting for the other's flush and then its own. So a flush waits for as many appends as were
- * unacknowledged after the previous one. It waits no longer than that flush took, and at most a
- * millisecond. A single such producer never waits.
+ * <p>A small tail that only an acknowledgement waits for takes no job: it goes to the journal of
+ * the data directory, through {@link JournalTail}.
  */
 public final class LogSyncs {
-  private static final long MAX_PATIENCE_NS = 1_000_000;
   private static final long FIRST_RETRY_MS = 1000;
   private static final long MAX_RETRY_MS = 60_000;
 
@@ -43,7 +40,8 @@ public final class LogSyncs {
   private final LogHost host;
   private final SyncService service;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition gathered = lock.newCondition();
+
+  final JournalTail journal;
 
   /** Appended since the last flush began. */
   private final AtomicLong unflushedBytes = new AtomicLong();
@@ -63,13 +61,7 @@ public final class LogSyncs {
   private Optional<CompletableFuture<Void>> nextFlush = Optional.empty();
 
   @GuardedBy("lock")
-  private int waitingAppends;
-
-  @GuardedBy("lock")
-  private int expectedAppends;
-
-  @GuardedBy("lock")
-  private long patientUntilNs;
+  private final Gathering gathering = new Gathering(lock.newCondition());
 
   /** The size of the sealed segments that no flush has covered. */
   @GuardedBy("lock")
@@ -92,11 +84,12 @@ public final class LogSyncs {
     this.log = log;
     this.host = host;
     this.service = host.syncService();
+    this.journal = new JournalTail(log, this);
   }
 
   /** The offset below which the records are durable, even if their indexes are not. */
   public long syncedEnd() {
-    return log.state().flusher.syncedEnd();
+    return log.state().syncedEnd();
   }
 
   /** How far this log counts as a copy: its end offset, or what it has synced if it must sync. */
@@ -181,12 +174,46 @@ public final class LogSyncs {
    * @param awaited how many of its batches wait for their acknowledgement; may be 0
    */
   void flushAppendsSoon(int awaited) {
-    CompletableFuture<Void> _ = requestFlush(awaited, 0, awaited > 0);
+    if (!journal.offer(awaited)) {
+      CompletableFuture<Void> _ = requestFlush(awaited, 0, awaited > 0);
+    }
+  }
+
+  /** Like {@link #flushSoon}, after a decision that must be durable. */
+  void flushDecisionSoon() {
+    if (!journal.offer(0)) {
+      flushSoon();
+    }
+  }
+
+  /**
+   * Asks the journal to make the records durable, which takes no thread of this log. The future
+   * completes when it has tried. Empty if the log needs a flush of its own.
+   */
+  public Optional<CompletableFuture<Void>> tryJournal() {
+    return journal.offerAwaited();
+  }
+
+  /** After a round of the journal, whose other logs must not wait for a lock of this one. */
+  void commitJournaled() {
+    if (log.state().tryCommitSynced()) {
+      log.notifyListeners();
+    } else {
+      add(() -> {
+        log.state().commitSynced();
+        log.notifyListeners();
+      });
+    }
+  }
+
+  /** The log's directory is durably gone, so the journal need not keep its records. */
+  public void deleted() {
+    journal.deleted();
   }
 
   /** Like {@link #flushSoon}, for one append that waits for it. */
   public void flushAppendSoon() {
-    CompletableFuture<Void> unused = requestFlush(1, 0, true);
+    flushAppendsSoon(1);
   }
 
   /**
@@ -208,11 +235,11 @@ public final class LogSyncs {
   private boolean tryTakeTurn() {
     lock.lock();
     try {
-      if (!jobs.isEmpty() || nextFlush.isPresent() || expectedAppends > 1) {
+      if (!jobs.isEmpty() || nextFlush.isPresent() || gathering.expectsSeveral()) {
         return false;
       }
       CompletableFuture<Void> done = new CompletableFuture<>();
-      waitingAppends++;
+      gathering.add(1);
       nextFlush = Optional.of(done);
       jobs.add(() -> runFlush(done));
       return true;
@@ -270,11 +297,8 @@ public final class LogSyncs {
     boolean wasUnawaited;
     lock.lock();
     try {
-      waitingAppends += appends;
+      gathering.add(appends);
       sealedBytes += segmentBytes;
-      if (waitingAppends >= expectedAppends) {
-        gathered.signal();
-      }
       wasUnawaited = isUnawaited;
       if (nextFlush.isEmpty()) {
         CompletableFuture<Void> next = new CompletableFuture<>();
@@ -395,18 +419,9 @@ public final class LogSyncs {
   private Round gather() {
     lock.lock();
     try {
-      long patienceNs = Math.min(patientUntilNs - service.nanoTime(), MAX_PATIENCE_NS);
-      try {
-        while (waitingAppends < expectedAppends && patienceNs > 0) {
-          patienceNs = gathered.awaitNanos(patienceNs);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-      Round round = new Round(waitingAppends, sealedBytes);
+      Round round = new Round(gathering.await(service.nanoTime()), sealedBytes);
       nextFlush = Optional.empty();
       isUnawaited = false;
-      waitingAppends = 0;
       return round;
     } finally {
       lock.unlock();
@@ -418,8 +433,7 @@ public final class LogSyncs {
     long nowNs = service.nanoTime();
     lock.lock();
     try {
-      expectedAppends = round.appends + waitingAppends;
-      patientUntilNs = nowNs + Math.min(nowNs - begunNs, MAX_PATIENCE_NS);
+      gathering.synced(round.appends, begunNs, nowNs);
       sealedBytes -= round.sealedBytes;
       backoff.reset();
     } finally {

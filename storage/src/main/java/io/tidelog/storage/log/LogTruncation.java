@@ -50,6 +50,7 @@ public final class LogTruncation {
     if (state.replication.isReplica()) {
       state.requireSpaceToFinish();
     }
+    state.leaveJournal();
     TruncationPlan plan = TruncationPlan.of(before, offset);
     LogView after = plan.view();
     logStart.withdrawPlan();
@@ -130,6 +131,7 @@ public final class LogTruncation {
     LogView before = state.view();
     long offset = remote.offset();
     state.requireSpaceToFinish();
+    state.leaveJournal();
     logStart.withdrawPlan();
     state.flusher.truncateTo(before.start(), 0);
     state.callbacks.saveRecoveryPoint();

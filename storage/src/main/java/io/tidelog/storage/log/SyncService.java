@@ -84,9 +84,13 @@ public final class SyncService {
     return nanoTime.getAsLong();
   }
 
-  private synchronized Directory directoryOf(LogSyncs log) {
+  private Directory directoryOf(LogSyncs log) {
+    return directoryAt(log.dataDirectory());
+  }
+
+  private synchronized Directory directoryAt(Path dataDirectory) {
     return directories.computeIfAbsent(
-        log.dataDirectory(),
+        dataDirectory,
         first -> new Directory(new AwaitedSyncs(), new WriteBack(), new EnumMap<>(Urgency.class)));
   }
 
@@ -107,6 +111,11 @@ public final class SyncService {
     if (isAwaited) {
       directory.awaited.add(begunMs, elapsedMs.getAsLong());
     }
+  }
+
+  /** Acknowledgements have waited for a sync of a directory's journal, which has just ended. */
+  public void awaited(Path dataDirectory, long begunMs) {
+    directoryAt(dataDirectory).awaited.add(begunMs, elapsedMs.getAsLong());
   }
 
   /** How long a sync usually takes in each data directory where clients wait for syncs. */

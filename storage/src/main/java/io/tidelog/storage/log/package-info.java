@@ -48,8 +48,8 @@
  * </ul>
  *
  * <p>Uses: disk, record, storage.append, storage.checkpoint, storage.config, storage.epoch,
- * storage.filecache, storage.ids, storage.limit, storage.loss, storage.pace, storage.producer,
- * storage.scan, storage.segment, storage.txn, storage.view.
+ * storage.filecache, storage.ids, storage.journal, storage.limit, storage.loss, storage.pace,
+ * storage.producer, storage.scan, storage.segment, storage.txn, storage.view.
  *
  * <p>Threads: appends, rolls, truncation and deletion exclude each other. Reads take no lock. A
  * flush does not block appends; {@link io.tidelog.storage.log.LogSyncs} runs it on a thread of the

@@ -201,6 +201,7 @@ public final class Relocation implements Closeable {
         new TieredMarker(disk, copy).create();
       }
       copyRest(log.view());
+      handle.leaveJournal();
       renaming.prepare();
       switchTo(renaming);
     });

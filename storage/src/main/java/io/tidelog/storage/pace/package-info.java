@@ -1,5 +1,5 @@
 /**
- * Job: spaces out retries and repeated log lines.
+ * Job: spaces out retries, syncs and repeated log lines.
  *
  * <p>Start reading at: {@link io.tidelog.storage.pace.Backoff}.
  *

@@ -249,6 +249,11 @@ public final class LogOpener {
     if (lost.restores()) {
       MissingRanges.checkEnd(lost, local, known, flushedCommits, epochRecovery.wasRead());
     }
+    if (around
+        .host()
+        .endsBeforeJournal(identity.directory(), identity.topicPartition(), local.end())) {
+      losses.endsBeforeJournal(local.end());
+    }
     if (!lost.isReplica()) {
       lost.setSole(true, local.end());
     }

@@ -94,6 +94,18 @@ final class LossReport {
             .formatted(directory, end, known.highWatermark(), accept()));
   }
 
+  /** Records that the journal had, or may have had, acknowledged records after the log's end. */
+  void endsBeforeJournal(long end) throws IOException {
+    if (restores()) {
+      lost.doubtEnd(end);
+      return;
+    }
+    lost.continueAt(end);
+    warnings.accept(
+        "%s ends at offset %d, and the journal could not restore later records. New records reuse their offsets. Check the disk, and then %s"
+            .formatted(directory, end, accept()));
+  }
+
   private String accept() {
     return "accept the loss with `tidelog cluster give-up %s --partition %d`"
         .formatted(partition.topic(), partition.partition());

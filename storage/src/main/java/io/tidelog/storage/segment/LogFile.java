@@ -71,6 +71,11 @@ final class LogFile implements DiskFile {
   /** Of a sync, or of closing the descriptor, where some file systems report a failed write. */
   private volatile IOException writeBackFailure;
 
+  /** Counts truncations. Until one is synced, a power cut may bring its bytes back. */
+  private final AtomicInteger truncations = new AtomicInteger();
+
+  private volatile int syncedTruncations;
+
   private final Object syncing = new Object();
 
   private volatile Optional<HandOver> handOver = Optional.empty();
@@ -263,6 +268,11 @@ final class LogFile implements DiskFile {
     return isWatched ? 0 : Math.max(0, writtenTo - syncedTo);
   }
 
+  /** See {@link Segment#isOnlyAppended}. */
+  boolean isOnlyAppended() {
+    return truncations.get() == syncedTruncations && writeBackFailure == null;
+  }
+
   /** See {@link Segment#inheritUnsynced}. */
   void inheritUnsynced(int from, int validTo) {
     if (from <= inheritedFrom || from == inheritedValidTo) {
@@ -283,8 +293,10 @@ final class LogFile implements DiskFile {
     synchronized (syncing) {
       Descriptor open = acquire();
       try {
+        int covered = truncations.get();
         rewriteInherited(open.file());
         syncAlone(open.file(), to);
+        syncedTruncations = covered;
         inheritedTo = 0;
       } finally {
         open.release();
@@ -465,6 +477,7 @@ final class LogFile implements DiskFile {
     Descriptor open = acquire();
     try {
       open.file().truncate(sizeBytes);
+      truncations.incrementAndGet();
       writtenTo = (int) Math.min(writtenTo, sizeBytes);
       inheritedTo = (int) Math.min(inheritedTo, sizeBytes);
       if (syncedTo > sizeBytes) {

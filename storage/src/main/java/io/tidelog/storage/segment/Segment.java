@@ -388,6 +388,11 @@ public final class Segment implements TimedSegment {
     log.syncBatches(sizeBytes);
   }
 
+  /** Whether the file has had no truncation and no failure since its last {@link #syncLog}. */
+  public boolean isOnlyAppended() {
+    return log.isOnlyAppended();
+  }
+
   /**
    * Checks that the next startup would find what was appended. Costs one system call.
    *

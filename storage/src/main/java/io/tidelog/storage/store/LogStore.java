@@ -1,5 +1,7 @@
 package io.tidelog.storage.store;
 
+import static java.util.function.Predicate.not;
+
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NioDisk;
@@ -100,6 +102,7 @@ public final class LogStore implements Closeable {
     this.host =
         new StoreHost(
             around,
+            directories,
             placing,
             space,
             health.pendingWrites(),
@@ -232,7 +235,9 @@ public final class LogStore implements Closeable {
     LogStore store = new LogStore(settings, around, health, directories, logs, changes, cache);
     store.host.checkClockWith(clock);
     try {
+      store.journals().replay(store.bulk.waitingThreads(Integer.MAX_VALUE));
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
+      store.journals().endReplay();
       store.cleanOffsets.read();
       logs.values().forEach(changes::follow);
       if (settings.isInCluster()) {
@@ -271,6 +276,7 @@ public final class LogStore implements Closeable {
     }
     directories.stream().filter(each -> !each.isOnline()).forEach(DataDirectory::endCheckpoints);
     closeLogsIn(directory);
+    journals().close(directory);
   }
 
   /** The logs stay in the store, so that no partition is created again in another directory. */
@@ -327,6 +333,10 @@ public final class LogStore implements Closeable {
     return failures.all();
   }
 
+  public Journals journals() {
+    return host.journals();
+  }
+
   public BrokerEpoch brokerEpoch() {
     return brokerEpoch;
   }
@@ -355,6 +365,9 @@ public final class LogStore implements Closeable {
     for (DataDirectory directory : online()) {
       directory.requireForgotten(wanted);
     }
+    journals()
+        .beforeCreation(
+            wanted.stream().map(NewPartition::partition).filter(not(logs::containsKey)).toList());
     List<NewPartitions.Placed> places = new ArrayList<>();
     Placing.Round round = placing.round(space);
     for (NewPartition log : wanted) {
@@ -423,7 +436,9 @@ public final class LogStore implements Closeable {
 
   /** How long the oldest pending sync of each data directory has waited, if it has one. */
   public Map<Path, Long> pendingSyncsMs() {
-    return logSurroundings.host().syncService().pendingMs();
+    Map<Path, Long> pendingMs = host.syncService().pendingMs();
+    journals().addPendingMs(pendingMs);
+    return pendingMs;
   }
 
   /** Starts checking all logs in the background at this rate; 0 disables it. */
@@ -583,6 +598,7 @@ public final class LogStore implements Closeable {
     try {
       locks.renew();
       bulk.close(partitions());
+      journals().remove();
       cleanOffsets.saveIfStale();
       for (DataDirectory directory : online()) {
         directory.saveForShutdown();
@@ -602,6 +618,7 @@ public final class LogStore implements Closeable {
     for (PartitionLog log : partitions()) {
       log.abandon();
     }
+    directories().forEach(journals()::close);
     validations.close();
     for (DataDirectory directory : directories) {
       directory.close();

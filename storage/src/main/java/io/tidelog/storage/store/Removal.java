@@ -2,6 +2,7 @@ package io.tidelog.storage.store;
 
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.LogClosedException;
 import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,6 +64,7 @@ final class Removal {
       List<PartitionLog> here = deleted.stream().filter(directory::holds).toList();
       if (!here.isEmpty()) {
         around.disk().syncDirectory(directory.path());
+        here.forEach(log -> log.syncs().deleted());
         if (!areNamesWhole) {
           directory.forgetRemoved();
         } else if (here.stream().anyMatch(log -> log.logStart().toSave() > 0)) {
@@ -79,6 +81,7 @@ final class Removal {
   Map<PartitionLog, Path> setAside(List<PartitionLog> strays) throws IOException {
     Map<PartitionLog, Path> aside = new LinkedHashMap<>();
     for (PartitionLog log : strays) {
+      leaveJournal(log);
       takeOut(log);
       aside.put(log, DeletedFolder.setAside(around, log, PartitionFolder.State.STRAY));
     }
@@ -87,6 +90,15 @@ final class Removal {
       directory.forgetRemoved();
     }
     return aside;
+  }
+
+  /** No replay finds a directory that is set aside. */
+  private static void leaveJournal(PartitionLog stray) {
+    try {
+      stray.handle().betweenFlushes(stray.handle()::leaveJournal);
+    } catch (IOException | LogClosedException _) {
+      stray.syncs().deleted(); // Its files are kept as they are.
+    }
   }
 
   private void takeOut(PartitionLog log) throws IOException {

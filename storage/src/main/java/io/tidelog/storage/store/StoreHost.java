@@ -4,6 +4,7 @@ import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.heal.DoubtedTransaction;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.Journal;
 import io.tidelog.storage.log.ClockCheck;
 import io.tidelog.storage.log.LogHost;
 import io.tidelog.storage.log.NoRoomException;
@@ -15,6 +16,7 @@ import io.tidelog.storage.runtime.Scheduler.Lane;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -30,6 +32,7 @@ final class StoreHost implements LogHost {
   private final Map<TopicPartition, PartitionLog> served;
   private final CleanOffsets cleanOffsets;
   private final SyncService syncService;
+  private final Journals journals;
   private final FileCache fileCache;
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
@@ -42,6 +45,7 @@ final class StoreHost implements LogHost {
    */
   StoreHost(
       Surroundings around,
+      List<DataDirectory> directories,
       Placing placing,
       DiskSpace space,
       PendingWrites writes,
@@ -65,6 +69,21 @@ final class StoreHost implements LogHost {
             around.scheduler().lane(Lane.SYNCS)::execute,
             around::elapsedMs,
             around.platform()::nanoTime);
+    this.journals = new Journals(around, directories, syncService);
+  }
+
+  Journals journals() {
+    return journals;
+  }
+
+  @Override
+  public Optional<Journal> journalOf(Path folder) {
+    return journals.of(folder.getParent());
+  }
+
+  @Override
+  public boolean endsBeforeJournal(Path folder, TopicPartition partition, long end) {
+    return journals.endsEarly(folder, partition, end);
   }
 
   @Override

@@ -4,9 +4,10 @@
  * <p>Start reading at: {@link io.tidelog.storage.store.LogStore}.
  *
  * <p>Uses: disk, record.compress, storage.append, storage.checkpoint, storage.compaction,
- * storage.config, storage.filecache, storage.heal, storage.ids, storage.log, storage.loss,
- * storage.move, storage.producer, storage.recovery, storage.replica, storage.retention,
- * storage.runtime, storage.scan, storage.segment, storage.text, storage.txn, storage.view.
+ * storage.config, storage.filecache, storage.heal, storage.ids, storage.journal, storage.log,
+ * storage.loss, storage.move, storage.producer, storage.recovery, storage.replica,
+ * storage.retention, storage.runtime, storage.scan, storage.segment, storage.text, storage.txn,
+ * storage.view.
  *
  * <p>Threads: a store is shared by all threads. Background work runs on its scheduler, and the
  * syncs of the logs on a lane of it.

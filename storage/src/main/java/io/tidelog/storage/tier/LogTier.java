@@ -265,6 +265,7 @@ public final class LogTier {
   /** Records the offsets from the remote log's end to the first segment as missing. */
   private void reachBackTo(RemoteEnd remote) throws IOException {
     LogView before = log.view();
+    handle.leaveJournal();
     handle.lost().addMissing(remote.offset(), before.localStart());
     if (remote.producers() != null) {
       handle.producers().putSnapshot(remote.offset(), remote.producers());

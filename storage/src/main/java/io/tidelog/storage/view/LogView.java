@@ -165,6 +165,15 @@ public final class LogView {
     return segments == other.segments;
   }
 
+  /** Whether this view has changed none of the bytes that it still has of an earlier one. */
+  @SuppressWarnings("ReferenceEquality") // a changed file is another segment
+  public boolean continues(LogView before) {
+    return end >= before.end
+        && segments.stream()
+            .filter(one -> one.baseOffset() <= before.active().baseOffset())
+            .allMatch(one -> before.segment(before.floor(one.baseOffset())) == one);
+  }
+
   public List<Segment> segmentList() {
     return segments;
   }

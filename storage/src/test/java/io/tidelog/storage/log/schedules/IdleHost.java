@@ -3,6 +3,7 @@ package io.tidelog.storage.log.schedules;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.filecache.FileCache;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.Journal;
 import io.tidelog.storage.log.ClockCheck;
 import io.tidelog.storage.log.LogHost;
 import io.tidelog.storage.log.PartitionLog;
@@ -125,5 +126,15 @@ final class IdleHost implements LogHost {
   @Override
   public SyncService syncService() {
     return new SyncService(work -> later(0, work), () -> 0, () -> 0);
+  }
+
+  @Override
+  public Optional<Journal> journalOf(Path folder) {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean endsBeforeJournal(Path folder, TopicPartition partition, long end) {
+    return false;
   }
 }
