@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.testkit.kafka.RawClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -29,6 +30,7 @@ class BatchedListsTest {
   /** Two batches of groups, transactional ids and partitions. */
   private static final int ITEMS = 260;
 
+  private static final int TOPICS = 200;
   private static final int ACTIVE_GROUPS = 5;
   private static Broker broker;
 
@@ -47,6 +49,10 @@ class BatchedListsTest {
     List<String> ids = IntStream.range(0, ITEMS).mapToObj(i -> "id-" + i).toList();
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + broker.port()))) {
       admin.createTopics(List.of(new NewTopic("orders", ITEMS, (short) 1))).all().get();
+      admin
+          .createTopics(IntStream.range(1, TOPICS).mapToObj(BatchedListsTest::topic).toList())
+          .all()
+          .get();
       var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0));
       for (String id : ids) {
         admin.alterConsumerGroupOffsets(id, offsets).all().get();
@@ -63,6 +69,11 @@ class BatchedListsTest {
               .setSubscribedTopicNames(List.of("orders"));
       RawClient.callOnce(broker.port(), new ConsumerGroupHeartbeatRequest(join, (short) 1));
     }
+  }
+
+  private static NewTopic topic(int number) {
+    return new NewTopic("topic-" + number, 1, (short) 1)
+        .configs(Map.of("retention.ms", number + "000000"));
   }
 
   @AfterAll
@@ -104,6 +115,40 @@ class BatchedListsTest {
         .containsEntry(ApiKeys.OFFSET_FETCH, 2L)
         .containsEntry(ApiKeys.LIST_OFFSETS, command.endsWith("list") ? 1L : 2L)
         .doesNotContainKey(ApiKeys.DESCRIBE_GROUPS);
+  }
+
+  @Test
+  void two_hundred_topics_are_described_with_at_most_fifty_requests() {
+    byte[] lines = "a\nb\n".getBytes(StandardCharsets.UTF_8);
+    CommandRun.withInput(lines, "produce", "topic-7", "-b", "127.0.0.1:" + broker.port());
+
+    Run run = run("topics describe");
+
+    assertThat(run.requests().values().stream().mapToLong(count -> count).sum())
+        .as("%s", run.requests())
+        .isLessThanOrEqualTo(50);
+    assertThat(run.lines()).filteredOn(line -> line.startsWith("topic ")).hasSize(TOPICS);
+    assertThat(run.lines())
+        .filteredOn(line -> line.contains("nextOffset=2"))
+        .singleElement()
+        .asString()
+        .contains("topic=topic-7 ");
+    assertThat(run.lines())
+        .filteredOn(line -> line.contains("retention.ms"))
+        .hasSize(TOPICS - 1)
+        .allMatch(line -> line.matches(".*topic=topic-(\\d+) .*value=(?:\\1)000000"));
+  }
+
+  @Test
+  void a_missing_topic_among_others_fails_unless_it_may_be_skipped() {
+    String command = "topics describe topic-1 topic-1x topic-2";
+    CommandRun failed = CommandRun.of((command + " -b 127.0.0.1:" + broker.port()).split(" ", -1));
+
+    assertThat(failed.exitCode()).isEqualTo(1);
+    assertThat(failed.err()).contains("topic topic-1x does not exist");
+    assertThat(run(command + " --if-exists").lines())
+        .filteredOn(line -> line.startsWith("topic "))
+        .hasSize(2);
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -36,28 +37,37 @@ public final class Partitions {
 
   /** One topic. */
   public TopicDescription describe(String topic) {
-    return admin
-        .awaitUnless(
-            UnknownTopicOrPartitionException.class,
-            topic + " could not be described",
-            admin.admin().describeTopics(List.of(topic)).topicNameValues().get(topic))
-        .orElseThrow(() ->
-            CommandException.failed(
-                "topic %s does not exist; `tidelog topics list` prints the topics"
-                    .formatted(topic)));
+    return Optional.ofNullable(describeExisting(List.of(topic)).get(topic))
+        .orElseThrow(() -> missing(topic));
+  }
+
+  /** The error for a topic that does not exist. */
+  public static CommandException missing(String topic) {
+    return CommandException.failed(
+        "topic %s does not exist; `tidelog topics list` prints the topics".formatted(topic));
+  }
+
+  /** Those of these topics that exist, in the order of their names. */
+  public Map<String, TopicDescription> describeExisting(Collection<String> topics) {
+    Map<String, TopicDescription> found = new TreeMap<>();
+    new TreeMap<>(admin.admin().describeTopics(topics).topicNameValues())
+        .forEach((name, response) ->
+            admin
+                .awaitUnless(
+                    UnknownTopicOrPartitionException.class,
+                    name + " could not be described",
+                    response)
+                .ifPresent(topic -> found.put(name, topic)));
+    return found;
   }
 
   /** All topics that the user may see, internal ones too, without those deleted meanwhile. */
   public List<TopicDescription> describeAll() {
-    String what = "the topics could not be described";
     Set<String> names =
         admin.await(
-            what, admin.admin().listTopics(new ListTopicsOptions().listInternal(true)).names());
-    return new TreeMap<>(admin.admin().describeTopics(names).topicNameValues())
-        .values().stream()
-            .flatMap(topic ->
-                admin.awaitUnless(UnknownTopicOrPartitionException.class, what, topic).stream())
-            .toList();
+            "the topics could not be described",
+            admin.admin().listTopics(new ListTopicsOptions().listInternal(true)).names());
+    return List.copyOf(describeExisting(names).values());
   }
 
   /** These partitions of a topic, or all if no number is given. Each must exist. */

@@ -26,15 +26,19 @@ final class IfExistsOption {
   /** Decides by the response to a request, and so waits for it if the option is set. */
   boolean skips(
       BrokerAdmin admin, String topic, Output output, String what, KafkaFuture<?> response) {
-    boolean skips =
-        isSet
-            && admin
-                .awaitUnless(
-                    UnknownTopicOrPartitionException.class, what, response.thenApply(done -> true))
-                .isEmpty();
-    if (skips) {
+    return isSet
+        && admin
+            .awaitUnless(
+                UnknownTopicOrPartitionException.class, what, response.thenApply(done -> true))
+            .isEmpty()
+        && skipsMissing(topic, output);
+  }
+
+  /** Whether a topic that is known not to exist is skipped. Prints a note if so. */
+  boolean skipsMissing(String topic, Output output) {
+    if (isSet) {
       output.note("Skipped %s, which does not exist.".formatted(topic));
     }
-    return skips;
+    return isSet;
   }
 }

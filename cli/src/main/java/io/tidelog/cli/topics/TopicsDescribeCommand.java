@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -57,20 +58,58 @@ final class TopicsDescribeCommand implements Callable<Integer> {
       Collection<String> wanted =
           names == null ? admin.await(WHAT, admin.admin().listTopics().names()) : names;
       Durabilities durabilities = new Durabilities(admin);
-      for (String name : new TreeSet<>(wanted)) {
-        if (!ifExists.skips(admin, name, output)) {
-          describe(admin, durabilities, name, output);
-        }
+      for (List<String> batch : BrokerAdmin.batches(new TreeSet<>(wanted))) {
+        describe(admin, durabilities, batch, output);
       }
     }
     return ExitCode.OK;
   }
 
-  private static void describe(
-      BrokerAdmin admin, Durabilities durabilities, String name, Output output) {
+  /** The number of requests does not depend on the size of the batch. */
+  private void describe(
+      BrokerAdmin admin, Durabilities durabilities, List<String> batch, Output output) {
+    var configs =
+        admin
+            .admin()
+            .describeConfigs(batch.stream().map(TopicsDescribeCommand::resource).toList())
+            .values();
     Partitions lookup = new Partitions(admin);
-    TopicDescription topic = lookup.describe(name);
-    List<ConfigEntry> settings = settings(admin, name);
+    Map<String, TopicDescription> topics = lookup.describeExisting(batch);
+    List<TopicPartition> online =
+        topics.values().stream().flatMap(TopicsDescribeCommand::online).toList();
+    Map<TopicPartition, Long> first = lookup.offsets(online, OffsetSpec.earliest());
+    Map<TopicPartition, Long> next = lookup.offsets(online, OffsetSpec.latest());
+    for (String name : batch) {
+      if (topics.containsKey(name)) {
+        List<ConfigEntry> settings =
+            admin.await(WHAT, configs.get(resource(name))).entries().stream()
+                .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
+                .toList();
+        print(topics.get(name), settings, durabilities, first, next, output);
+      } else if (names != null && !ifExists.skipsMissing(name, output)) {
+        throw Partitions.missing(name);
+      }
+    }
+  }
+
+  private static ConfigResource resource(String topic) {
+    return new ConfigResource(ConfigResource.Type.TOPIC, topic);
+  }
+
+  private static Stream<TopicPartition> online(TopicDescription topic) {
+    return topic.partitions().stream()
+        .filter(info -> info.leader() != null && !info.leader().isEmpty())
+        .map(info -> new TopicPartition(topic.name(), info.partition()));
+  }
+
+  private static void print(
+      TopicDescription topic,
+      List<ConfigEntry> settings,
+      Durabilities durabilities,
+      Map<TopicPartition, Long> first,
+      Map<TopicPartition, Long> next,
+      Output output) {
+    String name = topic.name();
     output.table(
         List.of(
             Row.of("topic")
@@ -80,13 +119,6 @@ final class TopicsDescribeCommand implements Callable<Integer> {
                 .with("internal", topic.isInternal())
                 .with("replicationFactor", replicationFactor(topic))
                 .with("durability", durabilities.of(topic, settings).orElse(null))));
-    List<TopicPartition> online =
-        topic.partitions().stream()
-            .filter(info -> info.leader() != null && !info.leader().isEmpty())
-            .map(info -> new TopicPartition(name, info.partition()))
-            .toList();
-    Map<TopicPartition, Long> first = lookup.offsets(online, OffsetSpec.earliest());
-    Map<TopicPartition, Long> next = lookup.offsets(online, OffsetSpec.latest());
     List<Row> partitions = new ArrayList<>();
     for (TopicPartitionInfo info : topic.partitions()) {
       TopicPartition partition = new TopicPartition(name, info.partition());
@@ -119,15 +151,5 @@ final class TopicsDescribeCommand implements Callable<Integer> {
 
   static List<Integer> ids(List<Node> brokers) {
     return brokers.stream().map(Node::id).toList();
-  }
-
-  private static List<ConfigEntry> settings(BrokerAdmin admin, String name) {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
-    return admin
-        .await(WHAT, admin.admin().describeConfigs(List.of(resource)).values().get(resource))
-        .entries()
-        .stream()
-        .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
-        .toList();
   }
 }
