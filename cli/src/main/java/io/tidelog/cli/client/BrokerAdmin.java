@@ -107,10 +107,16 @@ public final class BrokerAdmin implements AutoCloseable {
   /** Like {@link #await}, but empty if the request fails with the tolerated exception. */
   public <T> Optional<T> awaitUnless(
       Class<? extends Exception> tolerated, String what, KafkaFuture<T> response) {
+    return awaitUnless(List.of(tolerated), what, response);
+  }
+
+  /** The same, for several exceptions. */
+  public <T> Optional<T> awaitUnless(
+      List<Class<? extends Exception>> tolerated, String what, KafkaFuture<T> response) {
     try {
       return Optional.ofNullable(response.get());
     } catch (ExecutionException e) {
-      if (tolerated.isInstance(e.getCause())) {
+      if (tolerated.stream().anyMatch(type -> type.isInstance(e.getCause()))) {
         return Optional.empty();
       }
       throw broker.failure(what, e.getCause());

@@ -61,6 +61,7 @@ public final class BrokerCalls implements AutoCloseable {
           .forEach((id, response) -> response.ifPresent(result -> results.put(id, result)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      throw CommandException.failed("interrupted while waiting for the brokers");
     }
     if (overBudget != null) {
       throw CommandException.failed(overBudget);

@@ -34,7 +34,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ final class WatchedGroup implements AutoCloseable {
       Set.of(Cause.Kind.UNDECIDED, Cause.Kind.CATCHING_UP, Cause.Kind.SLOWER_THAN_PRODUCERS);
 
   private final BrokerAdmin admin;
+  private final BrokerOptions broker;
   private final InstantSource clock;
   private final String group;
   private final long patienceMs;
@@ -67,6 +69,7 @@ final class WatchedGroup implements AutoCloseable {
   WatchedGroup(
       BrokerAdmin admin, BrokerOptions broker, InstantSource clock, String group, long patienceMs) {
     this.admin = admin;
+    this.broker = broker;
     this.clock = clock;
     this.group = group;
     this.patienceMs = patienceMs;
@@ -194,7 +197,9 @@ final class WatchedGroup implements AutoCloseable {
       var partitions =
           admin
               .awaitUnless(
-                  ApiException.class, "the topics could not be described", topic.getValue())
+                  List.of(UnknownTopicOrPartitionException.class, AuthorizationException.class),
+                  "the topics could not be described",
+                  topic.getValue())
               .map(TopicDescription::partitions)
               .orElse(List.of());
       names.removeIf(
@@ -282,8 +287,10 @@ final class WatchedGroup implements AutoCloseable {
               new First(one.offset(), one.timestamp()));
         }
       }
-    } catch (KafkaException unreadable) {
+    } catch (AuthorizationException _) {
       return found; // The user may lack Read, which only leaves the ages unknown.
+    } catch (KafkaException e) {
+      throw broker.failure("the group's next records could not be read", e);
     }
   }
 
