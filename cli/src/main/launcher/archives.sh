@@ -11,6 +11,16 @@ case $archive_mode in
 esac
 serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_app='' is_cluster_node=''
 
+# prepare_commands APP: lets the archives hold picocli, and saves the text of "tidelog --help".
+# The new jar replaces the old one only if it has printed that text.
+prepare_commands() (
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  quick=("$java" -XX:TieredStopAtLevel=1 -cp)
+  "${quick[@]}" "$1/tidelog.jar" io.tidelog.cli.ArchivableParser "$1/tidelog.jar" "$1"/lib/picocli-*.jar "$1/new.jar" &&
+    "${quick[@]}" "$1/new.jar" io.tidelog.cli.Tidelog --help >"$1/new.txt" &&
+    mv -f "$1/new.jar" "$1/tidelog.jar" && mv "$1/new.txt" "$1/help.txt"
+)
+
 # name_archives DIRECTORY IDENTITY: an archive fits one set of jars, one Java and some of its options.
 # There are four, since the JVM loads every class in one: for a single node, for a node of a cluster,
 # for verify, and for the rest.

@@ -10,8 +10,7 @@ set_options() {
   size_memory ''
   # The last -Xmx counts, and TIDELOG_HEAP stands between the two groups of variables.
   choose_collector "$earlier ${TIDELOG_HEAP:+-Xmx$TIDELOG_HEAP}$later"
-  # Without a locale, Java on Linux cannot name files with letters outside ASCII.
-  case $OSTYPE/${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in linux*/C | linux*/POSIX) export LC_ALL=C.UTF-8 ;; esac
+  choose_locale
   # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
   options=("-XX:MaxDirectMemorySize=${direct_mib}m" -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
     -Xlog:disable -Xlog:all=error:stderr)
@@ -67,6 +66,13 @@ set_options() {
   set +f
 }
 
+# Java on Linux decodes arguments and file names as ASCII without a locale, and also if any LC_ variable
+# or LANG names one that is not installed. Then "locale" prints a warning.
+choose_locale() {
+  case $OSTYPE in linux*) ;; *) return 0 ;; esac
+  case $(locale charmap 2>&1) in ANSI_X3.4-1968 | *ASCII | *[[:space:]]*) export LC_ALL=C.UTF-8 ;; esac
+}
+
 # tune_compiler ARGUMENT...: the JIT compiler's options for serve. "./dev bench baseline untuned" measures them.
 tune_compiler() {
   if runs_cluster_node "$@"; then
@@ -86,10 +92,32 @@ tune_compiler() {
     '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.05' "${options[@]}")
 }
 
+# is_short_command ARGUMENT...: whether the command only makes some requests, and handles no records.
+is_short_command() {
+  case ${1:-}/${2:-} in
+    cluster/up | groups/replay | schemas/serve | schemas/inspect) return 1 ;;
+    topics/* | groups/* | clients/* | configs/* | transactions/* | schemas/* | profiles/* | users/* | acls/* | quotas/* | \
+      tokens/* | cluster/* | health/* | explain/group | test/* | completion/* | help/* | -* | /*) ;;
+    *) return 1 ;;
+  esac
+}
+
 # start_java MORE_CLASS_PATH ARGUMENT...: replaces this process with the JVM, which keeps its id.
 start_java() {
   local more_class_path=$1 archive=$tools_archive
   shift
+  # The list of commands needs the model of each one, so the build has saved it.
+  case $#/${1:-} in 1/--help | 1/-h | 1/help) if [ -s "$app/help.txt" ]; then exec cat "$app/help.txt"; fi ;; esac
+  # A short command ends before the optimising compiler would pay off.
+  if is_short_command "$@"; then options=(-XX:TieredStopAtLevel=1 -XX:+PerfDisableSharedMem "${options[@]}"); fi
+  # Each search for a class or a provider opens every jar: for Groovy, for a logger and for a selector.
+  options=(-Dpicocli.disable.closures=true "${options[@]}")
+  if is_short_command "$@" || [[ ${1:-} =~ ^(produce|consume)$ ]]; then
+    options=(-Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider -Dslf4j.internal.verbosity=WARN "${options[@]}")
+  fi
+  case $OSTYPE in
+    linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;
+  esac
   case ${1:-} in
     serve)
       archive=$serve_archive
@@ -104,10 +132,6 @@ start_java() {
         if [ -n "$has_small_young" ]; then options=(-XX:-G1UseConcRefinement "${options[@]}"); fi
         options=(-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=5000 "${options[@]}")
       fi
-      # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
-      case $OSTYPE in
-        linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;
-      esac
       if [ "${TIDELOG_COMPILER_TUNING:-}" != off ]; then tune_compiler "$@"; fi
       ;;
     # A copy spends its time in the kernel. Only its checksums and TLS are worth the optimising compiler.

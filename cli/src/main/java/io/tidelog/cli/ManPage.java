@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class ManPage {
   /** The launcher reads these, so the commands' model does not know them. */
   private static final String[][] ENVIRONMENT = {
-    {"JAVA_HOME", "The Java to use, version 17 or later. A package with a runtime ignores it."},
+    {"JAVA_HOME", "The Java to use, version 25 or later. A package with a runtime ignores it."},
     {"TIDELOG_HEAP", "The maximum heap size, as for -Xmx (default: by the machine or container)."},
     {"TIDELOG_JAVA_OPTS", "Extra JVM options, separated by spaces."},
     {"CLASSPATH", "Extra jars, after those in the package's libs directory."},

@@ -30,6 +30,7 @@ import io.tidelog.cli.security.TokensCommand;
 import io.tidelog.cli.security.UsersCommand;
 import io.tidelog.cli.serve.ServeCommand;
 import io.tidelog.cli.serve.ServeSettings;
+import io.tidelog.cli.terminal.CommandFamily;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.testapi.TestCommand;
@@ -41,7 +42,6 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,21 +92,34 @@ final class Program {
 
   /** The parser with all commands. */
   static CommandLine commandLine(Streams streams, StopRequest stop) {
-    return parser(streams, commands(streams, stop).values());
+    return parser(streams, stop, List.of());
   }
 
-  /**
-   * Runs a command line. Picocli reflects on each command, so it gets only the one that is named.
-   */
+  /** Runs a command line. */
   static int execute(Streams streams, StopRequest stop, String... args) {
     if (args.length > 0 && args[0].equals("kafka-storage")) { // Only the package's script calls it.
       return withStreams(streams, KafkaStorage.commandLine(streams, ServeSettings::ofFile))
           .execute(Arrays.copyOfRange(args, 1, args.length));
     }
+    return parser(streams, stop, List.of(args)).execute(args);
+  }
+
+  /** Picocli reflects on each command that it gets, so it gets only those that the words name. */
+  static CommandLine parser(Streams streams, StopRequest stop, List<String> words) {
     Map<String, Supplier<Object>> commands = commands(streams, stop);
-    boolean isNamed = args.length > 0 && commands.containsKey(args[0]) && !args[0].equals("help");
-    return parser(streams, isNamed ? List.of(commands.get(args[0])) : commands.values())
-        .execute(args);
+    List<String> path = words.stream().dropWhile("help"::equals).limit(2).toList();
+    if (!path.isEmpty() && commands.containsKey(path.getFirst())) {
+      commands.keySet().retainAll(List.of(words.getFirst(), path.getFirst()));
+    }
+    String subcommand = path.size() == 2 ? path.getLast() : "";
+    CommandLine program = new CommandLine(new Program());
+    for (Supplier<Object> supplier : commands.values()) {
+      Object command = supplier.get();
+      program.addSubcommand(
+          command instanceof CommandFamily family ? family.commandLine(subcommand) : command);
+    }
+    OptionSynonyms.addTo(program);
+    return withStreams(streams, program);
   }
 
   private static Map<String, Supplier<Object>> commands(Streams streams, StopRequest stop) {
@@ -115,10 +128,10 @@ final class Program {
     commands.put("serve", () -> new ServeCommand(streams, stop));
     commands.put(
         "console", () -> new ConsoleCommand(new NioDisk(), InstantSource.system(), streams, stop));
-    commands.put("topics", () -> TopicsCommand.commandLine(InstantSource.system(), streams));
+    commands.put("topics", () -> TopicsCommand.family(InstantSource.system(), streams));
     commands.put("produce", () -> new ProduceCommand(InstantSource.system(), streams));
     commands.put("consume", () -> new ConsumeCommand(InstantSource.system(), streams, stop));
-    commands.put("groups", () -> GroupsCommand.commandLine(InstantSource.system(), streams));
+    commands.put("groups", () -> GroupsCommand.family(InstantSource.system(), streams));
     commands.put("clients", () -> new ClientsCommand(streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));
     commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
@@ -132,9 +145,8 @@ final class Program {
     commands.put(
         "cluster",
         () ->
-            ClusterCommand.commandLine(streams)
-                .addSubcommand(new ClusterUpCommand(streams, stop))
-                .addSubcommand(new ClusterGrowCommand(streams)));
+            ClusterCommand.family(streams)
+                .with(new ClusterUpCommand(streams, stop), new ClusterGrowCommand(streams)));
     commands.put("health", () -> new HealthCommand(streams));
     commands.put(
         "backup", () -> BackupCommand.commandLine(new NioDisk(), InstantSource.system(), streams));
@@ -147,19 +159,15 @@ final class Program {
     commands.put("explain", () -> explain(streams));
     commands.put("verify", () -> new VerifyCommand(new NioDisk(), streams));
     commands.put("repair", () -> new RepairCommand(new NioDisk(), InstantSource.system(), streams));
+    commands.put(
+        "completion", () -> new CompletionCommand(streams, () -> commandLine(streams, stop)));
     commands.put("help", HelpCommand::new);
     return commands;
   }
 
-  private static CommandLine parser(Streams streams, Collection<Supplier<Object>> commands) {
-    CommandLine program = new CommandLine(new Program());
-    commands.forEach(command -> program.addSubcommand(command.get()));
-    OptionSynonyms.addTo(program);
-    return withStreams(streams, program);
-  }
-
   private static CommandLine withStreams(Streams streams, CommandLine program) {
     return program
+        .setExpandAtFiles(false) // A key such as @notes is data.
         .setExecutionStrategy(new InputChecks(streams.err()))
         .setParameterExceptionHandler((error, args) -> UsageErrors.report(error))
         .setOut(new PrintWriter(streams.out(), true, StandardCharsets.UTF_8))
@@ -170,14 +178,16 @@ final class Program {
             new Failures(streams.err()).exitCode(command.getCommandSpec().qualifiedName(), thrown));
   }
 
-  private static CommandLine explain(Streams streams) {
+  private static CommandFamily explain(Streams streams) {
     NioDisk disk = new NioDisk();
-    return new CommandLine(new ExplainCommand())
-        .addSubcommand(new ExplainGroupCommand(InstantSource.system(), streams))
-        .addSubcommand(new ExplainRetentionCommand(disk, InstantSource.system(), streams))
-        .addSubcommand(new ExplainCompactionCommand(disk, InstantSource.system(), streams))
-        .addSubcommand(new ExplainLsoCommand(disk, streams))
-        .addSubcommand(new ExplainOffsetCommand(disk, InstantSource.system(), streams))
-        .addSubcommand(new ExplainBytesCommand(disk, streams));
+    return new CommandFamily(
+        new ExplainCommand(),
+        List.of(
+            new ExplainGroupCommand(InstantSource.system(), streams),
+            new ExplainRetentionCommand(disk, InstantSource.system(), streams),
+            new ExplainCompactionCommand(disk, InstantSource.system(), streams),
+            new ExplainLsoCommand(disk, streams),
+            new ExplainOffsetCommand(disk, InstantSource.system(), streams),
+            new ExplainBytesCommand(disk, streams)));
   }
 }

@@ -50,6 +50,8 @@ public final class Rehearsal {
       return;
     }
     StopSignal stop = StopSignal.install();
+    // It loads the classes that a real process has before its command.
+    Tidelog.runWithProcessStreams(stop, new String[] {"--version"});
     if (args[0].equals("verify")) {
       perform("verify", args[1]);
       perform("verify", partition(args[1]));
@@ -57,7 +59,6 @@ public final class Rehearsal {
     } else {
       useBroker(args[1]);
       perform("dump", partition(args[2]) + "/00000000000000000000.log");
-      perform("--version");
     }
     stop.exit(ExitCode.OK);
   }
@@ -143,6 +144,8 @@ public final class Rehearsal {
           "--bootstrap",
           address);
     }
+    perform("groups", "describe", "--help");
+    perform("configs", "describe", "--topic", TOPIC, "--bootstrap", address);
     rehearseHealth(address);
   }
 

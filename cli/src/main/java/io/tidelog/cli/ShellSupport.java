@@ -4,7 +4,6 @@ import io.tidelog.cli.terminal.Streams;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -23,7 +22,7 @@ public final class ShellSupport {
         Program.commandLine(Streams.ofProcess(Streams.ErrorOutput.REDIRECTED), action -> {});
     writePages(program.getCommandSpec(), Files.createDirectories(share.resolve("man/man1")));
     Path completions = Files.createDirectories(share.resolve("bash-completion/completions"));
-    Files.writeString(completions.resolve("tidelog"), AutoComplete.bash("tidelog", program));
+    Files.writeString(completions.resolve("tidelog"), CompletionCommand.script(program));
   }
 
   private static void writePages(CommandSpec command, Path directory) throws IOException {

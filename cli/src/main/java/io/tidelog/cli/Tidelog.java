@@ -2,6 +2,7 @@ package io.tidelog.cli;
 
 import io.tidelog.cli.serve.ServeOptions;
 import io.tidelog.cli.serve.Serving;
+import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StampedLog;
 import io.tidelog.cli.terminal.StopRequest;
@@ -42,7 +43,10 @@ public final class Tidelog {
                 : Streams.ErrorOutput.REDIRECTED);
     StampedLog.install(InstantSource.system());
     try {
+      Arguments.requireAsTyped(args);
       return run(streams, stop, args);
+    } catch (CommandException e) {
+      return new Failures(streams.err()).exitCode("tidelog", e);
     } catch (Error e) {
       e.printStackTrace(streams.err());
       return ExitCode.FAILED;
@@ -67,6 +71,12 @@ public final class Tidelog {
   /** A command that can do without the parser, which takes long to load. */
   private static Optional<Callable<Integer>> plain(
       Streams streams, StopRequest stop, String... args) {
+    if (args.length == 1 && args[0].equals("--version")) {
+      return Optional.of(() -> {
+        streams.out().println(Version.text());
+        return ExitCode.OK;
+      });
+    }
     Optional<ServeOptions> serve = ServeOptions.ofPlain(args);
     if (serve.isPresent()) {
       return Optional.of(() -> new Serving(streams, stop).run(serve.get()));

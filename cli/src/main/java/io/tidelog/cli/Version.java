@@ -7,6 +7,10 @@ import picocli.CommandLine.IVersionProvider;
 final class Version implements IVersionProvider {
   @Override
   public String[] getVersion() {
-    return new String[] {"tidelog " + Build.VERSION + " on Java " + Runtime.version()};
+    return new String[] {text()};
+  }
+
+  static String text() {
+    return "tidelog " + Build.VERSION + " on Java " + Runtime.version();
   }
 }

@@ -39,6 +39,15 @@ class ShellSupportTest {
   }
 
   @Test
+  void the_completion_command_prints_the_script_of_the_packages() {
+    Path packaged = share.resolve("bash-completion/completions/tidelog");
+
+    assertThat(packaged).hasContent(CommandRun.of("completion", "bash").out());
+    assertThat(packaged).hasContent(CommandRun.of("completion", "zsh").out());
+    assertThat(CommandRun.of("completion", "fish").exitCode()).isEqualTo(2);
+  }
+
+  @Test
   void bash_completes_a_subcommand() throws Exception {
     String script =
         """

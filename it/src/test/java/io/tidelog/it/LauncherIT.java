@@ -416,6 +416,25 @@ class LauncherIT {
   }
 
   @Test
+  void a_short_command_finds_picocli_in_the_archive_and_starts_no_mbean_server() throws Exception {
+    String launcher = script("tidelog").toString();
+    assertThat(output(start(Map.of(), launcher, "--help")))
+        .startsWith("Usage: tidelog")
+        .isEqualTo(output(start(Map.of(), launcher, "-h", "-V")));
+    Path loaded = directory.resolve("loaded");
+    try (BrokerProcess broker =
+        BrokerProcess.start(BrokerProcess.Options.of(directory.resolve("data")))) {
+      Map<String, String> logging = Map.of("TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded);
+      assertThat(start(logging, launcher, "topics", "list", "-b", broker.bootstrap()).waitFor())
+          .isZero();
+    }
+
+    assertThat(Files.readAllLines(loaded))
+        .anyMatch(line -> line.contains(" picocli.CommandLine source: shared objects file"))
+        .noneMatch(line -> line.contains(".JmxMBeanServer "));
+  }
+
+  @Test
   void two_at_once_do_not_disturb_each_other() throws Exception {
     Process first = start(Map.of(), script("tidelog").toString(), "--version");
     Process second = start(Map.of(), script("tidelog").toString(), "--version");

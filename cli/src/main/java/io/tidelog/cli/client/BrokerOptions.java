@@ -180,6 +180,8 @@ public final class BrokerOptions {
     secrets.addFrom(fromFile());
     secrets.addFrom(clientSettings);
     Properties settings = new Properties();
+    // The default reporter starts the JDK's MBean server, which takes a fifth of a short command.
+    settings.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
     settings.putAll(fromFile());
     // An application's file may name its own group or transactional id, which a tool must not use.
     settings.remove(CommonClientConfigs.GROUP_ID_CONFIG);

@@ -1,7 +1,8 @@
 package io.tidelog.cli.cluster;
 
+import io.tidelog.cli.terminal.CommandFamily;
 import io.tidelog.cli.terminal.Streams;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code tidelog cluster}. */
@@ -14,20 +15,22 @@ public final class ClusterCommand {
   private ClusterCommand() {}
 
   /** This command with its subcommands. */
-  public static CommandLine commandLine(Streams streams) {
-    return new CommandLine(new ClusterCommand())
-        .addSubcommand(new ClusterDescribeCommand(streams))
-        .addSubcommand(new FeaturesCommand(streams))
-        .addSubcommand(new CanStopCommand(streams))
-        .addSubcommand(new AddNodeCommand(streams))
-        .addSubcommand(new RemoveNodeCommand(streams))
-        .addSubcommand(new ReplaceDiskCommand(streams))
-        .addSubcommand(new ElectLeadersCommand(streams))
-        .addSubcommand(new RebalanceCommand(streams))
-        .addSubcommand(new DrainCommand(streams))
-        .addSubcommand(new CancelMovesCommand(streams))
-        .addSubcommand(new AcceptReusedCommand(streams))
-        .addSubcommand(new GiveUpCommand(streams))
-        .addSubcommand(new RelistCommand(streams));
+  public static CommandFamily family(Streams streams) {
+    return new CommandFamily(
+        new ClusterCommand(),
+        List.of(
+            new ClusterDescribeCommand(streams),
+            new FeaturesCommand(streams),
+            new CanStopCommand(streams),
+            new AddNodeCommand(streams),
+            new RemoveNodeCommand(streams),
+            new ReplaceDiskCommand(streams),
+            new ElectLeadersCommand(streams),
+            new RebalanceCommand(streams),
+            new DrainCommand(streams),
+            new CancelMovesCommand(streams),
+            new AcceptReusedCommand(streams),
+            new GiveUpCommand(streams),
+            new RelistCommand(streams)));
   }
 }

@@ -1,8 +1,9 @@
 package io.tidelog.cli.groups;
 
+import io.tidelog.cli.terminal.CommandFamily;
 import io.tidelog.cli.terminal.Streams;
 import java.time.InstantSource;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code tidelog groups}. */
@@ -18,13 +19,15 @@ public final class GroupsCommand {
   private GroupsCommand() {}
 
   /** This command with its subcommands. */
-  public static CommandLine commandLine(InstantSource clock, Streams streams) {
-    return new CommandLine(new GroupsCommand())
-        .addSubcommand(new GroupsListCommand(streams))
-        .addSubcommand(new GroupsDescribeCommand(streams))
-        .addSubcommand(new GroupsResetCommand(clock, streams))
-        .addSubcommand(new GroupsDeleteCommand(streams))
-        .addSubcommand(new GroupsInFlightCommand(clock, streams))
-        .addSubcommand(new GroupsReplayCommand(streams));
+  public static CommandFamily family(InstantSource clock, Streams streams) {
+    return new CommandFamily(
+        new GroupsCommand(),
+        List.of(
+            new GroupsListCommand(streams),
+            new GroupsDescribeCommand(streams),
+            new GroupsResetCommand(clock, streams),
+            new GroupsDeleteCommand(streams),
+            new GroupsInFlightCommand(clock, streams),
+            new GroupsReplayCommand(streams)));
   }
 }

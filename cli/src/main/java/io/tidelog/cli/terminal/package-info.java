@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.terminal.Streams}, then {@link
  * io.tidelog.cli.terminal.CommandException}.
  *
- * <p>Uses: config, disk, protocol, storage.text.
+ * <p>Uses: config, disk, protocol, storage.text, picocli.
  *
  * <p>Threads: one, and one that writes a broker's log.
  */

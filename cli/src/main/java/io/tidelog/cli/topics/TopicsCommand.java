@@ -1,8 +1,9 @@
 package io.tidelog.cli.topics;
 
+import io.tidelog.cli.terminal.CommandFamily;
 import io.tidelog.cli.terminal.Streams;
 import java.time.InstantSource;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code tidelog topics}. */
@@ -18,13 +19,15 @@ public final class TopicsCommand {
   private TopicsCommand() {}
 
   /** This command with its subcommands. */
-  public static CommandLine commandLine(InstantSource clock, Streams streams) {
-    return new CommandLine(new TopicsCommand())
-        .addSubcommand(new TopicsListCommand(streams))
-        .addSubcommand(new TopicsCreateCommand(streams))
-        .addSubcommand(new TopicsDescribeCommand(streams))
-        .addSubcommand(new TopicsAlterCommand(streams))
-        .addSubcommand(new TopicsDeleteCommand(streams))
-        .addSubcommand(new TopicsDeleteRecordsCommand(clock, streams));
+  public static CommandFamily family(InstantSource clock, Streams streams) {
+    return new CommandFamily(
+        new TopicsCommand(),
+        List.of(
+            new TopicsListCommand(streams),
+            new TopicsCreateCommand(streams),
+            new TopicsDescribeCommand(streams),
+            new TopicsAlterCommand(streams),
+            new TopicsDeleteCommand(streams),
+            new TopicsDeleteRecordsCommand(clock, streams)));
   }
 }
