@@ -64,8 +64,7 @@ public final class Tidelog {
         plain.isPresent()
             ? call(streams, "tidelog " + args[0], plain.get())
             : Program.execute(streams, stop, args);
-    streams.out().flush();
-    return exitCode;
+    return streams.finish(exitCode);
   }
 
   /** A command that can do without the parser, which takes long to load. */

@@ -1,12 +1,12 @@
 package io.tidelog.cli.terminal;
 
-import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /**
  * The standard streams of a command. Text is UTF-8.
@@ -20,7 +20,6 @@ import java.nio.charset.StandardCharsets;
  */
 public record Streams(
     InputStream in, PrintStream out, PrintStream err, ErrorOutput errors, boolean isOutTerminal) {
-  private static final int OUT_BUFFER_BYTES = 64 * 1024;
 
   /** What standard error is connected to. */
   public enum ErrorOutput {
@@ -42,12 +41,18 @@ public record Streams(
   public static Streams ofProcess(ErrorOutput errors) {
     return new Streams(
         new FileInputStream(FileDescriptor.in),
-        new PrintStream(
-            new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUT_BUFFER_BYTES),
-            false,
-            StandardCharsets.UTF_8),
+        new ResultStream(new FileOutputStream(FileDescriptor.out)),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
         errors,
         Boolean.getBoolean("tidelog.stdout.terminal"));
+  }
+
+  /**
+   * Writes the rest of a command's output. Returns its exit code, or a failure if output is lost.
+   */
+  public int finish(int exitCode) {
+    Optional<String> loss = ResultStream.lossOf(out);
+    loss.ifPresent(reason -> err.println("tidelog: the output is incomplete: " + reason));
+    return loss.isPresent() && exitCode == ExitCode.OK ? ExitCode.FAILED : exitCode;
   }
 }
