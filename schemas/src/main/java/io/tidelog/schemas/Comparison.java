@@ -1,20 +1,17 @@
 package io.tidelog.schemas;
 
-import io.tidelog.schemas.format.Times;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
 
 /**
  * An operator and a literal. A number compares with numbers, also with those in strings, as
  * Protobuf's 64-bit numbers are. A time compares with times and with epoch milliseconds. A time
- * without an offset is local. Everything else compares as text.
+ * without an offset is in the user's zone. Everything else compares as text.
  */
 final class Comparison {
   private static final int MAX_NUMBER_CHARS = 1000;
@@ -43,6 +40,7 @@ final class Comparison {
   private final Operator operator;
   private final String text;
   private final boolean isQuoted;
+  private final ZoneId zone;
 
   /** Null if the literal is none. */
   private final BigDecimal number;
@@ -53,7 +51,8 @@ final class Comparison {
   /** For a search in linear time: the longest proper prefix that ends at each index. */
   private final int[] fallback;
 
-  Comparison(Operator operator, String text, boolean isQuoted) {
+  Comparison(Operator operator, String text, boolean isQuoted, ZoneId zone) {
+    this.zone = zone;
     this.operator = operator;
     this.text = text;
     this.isQuoted = isQuoted;
@@ -78,17 +77,21 @@ final class Comparison {
     }
   }
 
-  private static Instant time(String text) {
+  private Instant time(String text) {
     if (text.length() < 10 || text.charAt(4) != '-' || text.charAt(7) != '-') {
       return null;
     }
     try {
-      return text.length() == 10
-          ? LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant()
-          : Times.instant(text, ZoneId.systemDefault());
+      return TypedTime.parse(text, zone);
     } catch (DateTimeException e) {
       return null;
     }
+  }
+
+  /** A search for the very text may name a date that does not exist. */
+  boolean hasInvalidTime() {
+    boolean isSearch = looksInside() || (isQuoted && operator == Operator.EQUAL);
+    return time == null && !isSearch && TypedTime.isMeant(text);
   }
 
   boolean looksInside() {

@@ -1,6 +1,7 @@
 package io.tidelog.schemas;
 
 import java.nio.ByteBuffer;
+import java.time.ZoneId;
 import java.util.List;
 
 /** A condition on a record's fields, such as {@code value.status = "FAILED"}. */
@@ -27,7 +28,12 @@ public interface Filter {
    * @throws IllegalArgumentException with a clause that names the column and gives an example
    */
   static Filter parse(String text) {
-    return new FilterParser(text).parse();
+    return parse(text, ZoneId.systemDefault());
+  }
+
+  /** For a user in another zone, which applies to times without an offset. */
+  static Filter parse(String text, ZoneId zone) {
+    return new FilterParser(text, zone).parse();
   }
 
   /** Does not move the buffers. */

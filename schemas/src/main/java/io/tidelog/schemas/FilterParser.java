@@ -3,6 +3,7 @@ package io.tidelog.schemas;
 import com.fasterxml.jackson.core.JsonParser;
 import io.tidelog.schemas.Comparison.Operator;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -29,10 +30,12 @@ final class FilterParser {
   private static final Pattern INDEX = Pattern.compile("\\d{1,9}");
 
   private final String text;
+  private final ZoneId zone;
   private int at;
   private int terms;
 
-  FilterParser(String text) {
+  FilterParser(String text, ZoneId zone) {
+    this.zone = zone;
     this.text = text;
   }
 
@@ -171,9 +174,15 @@ final class FilterParser {
   }
 
   private Comparison literal(Operator operator) {
-    return isAtQuote()
-        ? new Comparison(operator, quoted(), true)
-        : new Comparison(operator, match(WORD, "a string, a number, true, false or null"), false);
+    boolean isQuoted = isAtQuote();
+    int start = at;
+    String literal = isQuoted ? quoted() : match(WORD, "a string, a number, true, false or null");
+    Comparison comparison = new Comparison(operator, literal, isQuoted, zone);
+    if (comparison.hasInvalidTime()) {
+      at = start;
+      throw expected("a valid time such as 2024-05-31T12:00:00Z");
+    }
+    return comparison;
   }
 
   private boolean isAtQuote() {

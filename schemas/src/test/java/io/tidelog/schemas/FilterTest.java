@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.nio.ByteBuffer;
+import java.time.ZoneId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,11 +89,30 @@ class FilterTest {
           value.a = two words ; expected and, or, or the end at column 15
           (key = 1          ; expected ")" at column 9
           offset > soon     ; expected a number at column 10
+          value.at > 2027-02-30 ; expected a valid time such as 2024-05-31T12:00:00Z at column 12
+          value.at < '2027-01-05 25:00' ; expected a valid time
           """)
   void an_error_names_the_column(String text, String message) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Filter.parse(text))
         .withMessageStartingWith(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2024-05-31", "2024-05-31 00:00", "2024-05-31T00:00:00", "2024-05-30T15:00Z"})
+  void a_date_and_a_time_without_an_offset_are_in_the_same_zone(String midnight) {
+    Filter filter = Filter.parse("value.at = '" + midnight + "'", ZoneId.of("Asia/Tokyo"));
+
+    assertThat(filter.matches(Input.of("", json("{'at':1717081200000}")))).isTrue();
+    assertThat(filter.matches(Input.of("", json("{'at':'2024-05-31'}")))).isTrue();
+    assertThat(filter.matches(Input.of("", json("{'at':'2024-05-31T00:00:00Z'}")))).isFalse();
+  }
+
+  @Test
+  void an_invalid_date_can_be_searched_as_text() {
+    Filter filter = Filter.parse("key = '2027-02-30' and key contains 2027-02-30");
+
+    assertThat(filter.matches(Input.of("2027-02-30", null))).isTrue();
   }
 
   @Test

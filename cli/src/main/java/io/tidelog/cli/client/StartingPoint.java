@@ -1,15 +1,12 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.schemas.TypedTime;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 
 /**
  * A position in a partition as a user writes it: {@code beginning}, {@code end}, an offset, or a
@@ -19,7 +16,6 @@ import java.util.regex.Pattern;
  * @param number the offset, or the time in milliseconds since the epoch
  */
 public record StartingPoint(Kind kind, long number) {
-  private static final Pattern WITH_ZONE = Pattern.compile(".*T.*(Z|[+-]\\d\\d:\\d\\d)");
 
   /** The forms of a position. */
   public enum Kind {
@@ -63,12 +59,6 @@ public record StartingPoint(Kind kind, long number) {
       int sign = given.contains("+") ? 1 : -1;
       return clock.instant().plusMillis(sign * distanceMs.getAsLong());
     }
-    String text = given.replace(' ', 'T');
-    if (WITH_ZONE.matcher(text).matches()) {
-      return OffsetDateTime.parse(text).toInstant();
-    }
-    return (text.contains("T") ? LocalDateTime.parse(text) : LocalDate.parse(text).atStartOfDay())
-        .atZone(ZoneId.systemDefault())
-        .toInstant();
+    return TypedTime.parse(given, ZoneId.systemDefault());
   }
 }

@@ -5,8 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.client.BrokerOptions}.
  *
- * <p>Uses: cli.terminal, cluster.net, config, disk, feature, health, schemas.source, storage.text,
- * Kafka's clients, picocli.
+ * <p>Uses: cli.terminal, cluster.net, config, disk, feature, health, schemas, schemas.source,
+ * storage.text, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread. A survey, the probe of several addresses and a producer's timeout
  * have their own.

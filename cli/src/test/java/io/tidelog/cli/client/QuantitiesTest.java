@@ -39,6 +39,7 @@ class QuantitiesTest {
     "now-1h, 2024-05-31T11:00:00Z",
     "2 days ago, 2024-05-29T12:00:00Z",
     "+5m, 2024-05-31T12:05:00Z",
+    "2024-01-02 03:04:05 UTC, 2024-01-02T03:04:05Z",
     "now, 2024-05-31T12:00:00Z",
     "-9999w, 1970-01-01T00:00:00Z",
     "2024-01-02 03:04:05+01:00, 2024-01-02T02:04:05Z"
@@ -49,7 +50,16 @@ class QuantitiesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "-1", "-1y", "1h ago ago", "+9223372036854775807ms"})
+  @ValueSource(
+      strings = {
+        "",
+        "-1",
+        "-1y",
+        "2027-02-30",
+        "2027-02-30 10:00",
+        "1h ago ago",
+        "+9223372036854775807ms"
+      })
   void other_positions_are_rejected(String text) {
     assertThatThrownBy(() -> StartingPoint.parse("--to", text, NOON))
         .hasMessageContaining("is invalid");

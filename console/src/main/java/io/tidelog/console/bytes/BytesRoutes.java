@@ -6,6 +6,7 @@ import io.tidelog.console.backend.PartitionData;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.console.bytes.InspectedSegment.Folder;
 import io.tidelog.console.records.Decoders;
+import io.tidelog.console.records.TimeParameters;
 import io.tidelog.http.Call;
 import io.tidelog.http.HttpException;
 import io.tidelog.http.Routes;
@@ -91,7 +92,10 @@ public final class BytesRoutes {
         .scan(PARTITION + "/lookup", "Finds an offset or a time, step by step.", this::lookup)
         .needs(Permission.READ_TOPIC)
         .param("offset", "The offset to find. Use this or time.")
-        .param("time", "Milliseconds since 1970. Finds the first record at or after this time.")
+        .param(
+            "time",
+            "Finds the first record at or after this time: epoch milliseconds, or such as 2024-05-31 12:00.")
+        .param("zone", TimeParameters.ZONE)
         .example(EXAMPLE + "/lookup?offset=0");
   }
 
@@ -184,7 +188,7 @@ public final class BytesRoutes {
   private Object lookup(Call call) throws IOException {
     TopicData topic = readable(call);
     OptionalLong offset = call.optionalNumber("offset", 0, Long.MAX_VALUE);
-    OptionalLong time = call.optionalNumber("time", 0, Long.MAX_VALUE);
+    OptionalLong time = TimeParameters.time(call, Long.MAX_VALUE);
     if (offset.isPresent() == time.isPresent()) {
       throw HttpException.badRequest("Give either offset or time.");
     }

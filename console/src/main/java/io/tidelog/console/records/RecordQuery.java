@@ -6,6 +6,7 @@ import io.tidelog.http.Call;
 import io.tidelog.http.HttpException;
 import io.tidelog.schemas.Filter;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -44,7 +45,8 @@ record RecordQuery(
 
   static RecordQuery parse(Call call, TopicData topic, TopicDecoder decoder) {
     OptionalLong offset = call.optionalNumber("offset", 0, Long.MAX_VALUE);
-    OptionalLong time = call.optionalNumber("time", 0, Long.MAX_VALUE - 1);
+    OptionalLong time = TimeParameters.time(call, Long.MAX_VALUE - 1);
+    ZoneId zone = TimeParameters.zone(call);
     if (offset.isPresent() && time.isPresent()) {
       throw HttpException.badRequest("Give either offset or time, not both.");
     }
@@ -66,26 +68,26 @@ record RecordQuery(
         time,
         limit,
         text.isEmpty() ? null : new TextSearch(text, scope, matchCase),
-        pasted(text),
-        filter(call.text("filter", "")),
+        pasted(text, zone),
+        filter(call.text("filter", ""), zone),
         decoder,
         call.flag("schemas"),
         call.flag("committed"),
         call.integer("bytes", DEFAULT_PAYLOAD_BYTES, 0, MAX_PAYLOAD_BYTES));
   }
 
-  private static Filter filter(String text) {
+  private static Filter filter(String text, ZoneId zone) {
     try {
-      return text.isBlank() ? null : Filter.parse(text);
+      return text.isBlank() ? null : Filter.parse(text, zone);
     } catch (IllegalArgumentException e) {
       throw HttpException.badRequest("Invalid filter: " + e.getMessage() + ".");
     }
   }
 
   /** The page prints JSON with spaces that the record may lack, and users search for that. */
-  private static Filter pasted(String text) {
+  private static Filter pasted(String text, ZoneId zone) {
     try {
-      return text.stripLeading().startsWith("\"") ? Filter.parse(text) : null;
+      return text.stripLeading().startsWith("\"") ? Filter.parse(text, zone) : null;
     } catch (IllegalArgumentException ordinaryText) {
       return null;
     }

@@ -69,6 +69,15 @@ class RecordsApiTest {
   }
 
   @Test
+  void a_time_and_a_filter_are_read_in_the_zone_of_the_user() {
+    String inTokyo = NUMBERS + "?limit=1&order=oldest&zone=Asia/Tokyo&";
+
+    assertThat(values(inTokyo + "time=2023-11-15T07:13:20.100")).containsExactly("v100");
+    assertThat(values(inTokyo + "filter=timestamp%3E%3D2023-11-15T07:13:20.100"))
+        .containsExactly("v100");
+  }
+
+  @Test
   void a_page_starts_at_an_offset_or_a_time_in_either_direction() {
     assertThat(values(NUMBERS + "?partition=1&offset=10&limit=2")).containsExactly("v31", "v34");
     assertThat(values(NUMBERS + "?partition=1&offset=10&limit=2&order=newest"))
@@ -300,6 +309,8 @@ class RecordsApiTest {
     "limit=501, 400, limit",
     "offset=-1, 400, offset",
     "offset=1&time=1, 400, not both",
+    "time=2027-02-30, 400, time is invalid",
+    "zone=Mars, 400, zone is invalid",
     "order=random, 400, newest",
     "in=nowhere, 400, headers",
     "bytes=99999999, 400, bytes",
