@@ -10,18 +10,21 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -54,10 +57,21 @@ import picocli.CommandLine.Parameters;
       "  tidelog consume orders --group billing --format json",
       "  tidelog consume orders refunds --from -2h --to -1h --decode",
       "  tidelog consume orders --filter value.status=FAILED --template '{time},{value.id}'",
+      "  tidelog consume orders --exit-at-end --csv --fields time,key,value.total",
+      "  tidelog consume prices --latest --format key-value",
+      "  tidelog consume orders --total",
       "  tidelog consume jobs --share-group workers --count 1"
     })
 public final class ConsumeCommand implements Callable<Integer> {
+  private static final int SHORT_FETCH_WAIT_MS = 25;
   private static final int TAIL_FETCH_WAIT_MS = 100;
+
+  /** For speed in little memory. A profile and --client may set other values. */
+  private static final Map<String, Integer> TUNING =
+      Map.of(
+          ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2_000,
+          ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 8 << 20,
+          ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
 
   private final InstantSource clock;
   private final Streams streams;
@@ -87,7 +101,9 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--to",
       paramLabel = "WHERE",
-      description = "Exit before this offset or time, such as now or +5m, or at the end.")
+      description =
+          "Exit before this offset, or at the end. With a time such as now or +5m, read to the end and"
+              + " print the records with an earlier timestamp.")
   private String to;
 
   @Option(
@@ -149,6 +165,17 @@ public final class ConsumeCommand implements Callable<Integer> {
   private List<String> filters = new ArrayList<>();
 
   @Option(
+      names = "--latest",
+      description =
+          "Read to the end, and print only the last record of each key. Deleted keys are left out.")
+  private boolean isLatest;
+
+  @Option(
+      names = "--total",
+      description = "Read to the end, and print the number of records instead of the records.")
+  private boolean isTotal;
+
+  @Option(
       names = "--decode",
       negatable = true,
       description =
@@ -174,13 +201,31 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--format",
       paramLabel = "FORMAT",
       description = {
-        "value prints the value, key-value prints key and value, text and json print all fields"
-            + " (default: value)."
+        "value prints the value, key-value prints key and value, text and json print all fields,"
+            + " csv prints the --fields (default: value)."
       })
   private String format;
 
   @Option(names = "--json", description = "The same as --format json.")
   private boolean json;
+
+  @Option(names = "--csv", description = "The same as --format csv.")
+  private boolean csv;
+
+  @Option(
+      names = "--fields",
+      paramLabel = "LIST",
+      description =
+          "The columns of --csv, named as in --template and separated by commas (default: "
+              + CsvOutput.DEFAULT_FIELDS
+              + ").")
+  private String fields;
+
+  @Option(
+      names = "--keep-formulas",
+      description =
+          "With --csv, put no apostrophe before a cell that a spreadsheet would run as a formula.")
+  private boolean keepsFormulas;
 
   @Option(
       names = "--key-separator",
@@ -214,42 +259,80 @@ public final class ConsumeCommand implements Callable<Integer> {
             .distinct()
             .toList();
     StartingPoint start = check();
-    Reading.Until until = new Reading.Until(end(start), exitAtEnd);
+    StartingPoint end = end(start);
+    boolean endsAtTime = end != null && end.kind() == StartingPoint.Kind.TIME;
+    Reading.Until until =
+        new Reading.Until(start, end, exitAtEnd || ((isLatest || isTotal) && !endsAtTime));
     Printing.Limits limits = new Printing.Limits(count == null ? Long.MAX_VALUE : count, idleMs());
     boolean isDecoded = decode != null ? decode : streams.isOutTerminal() || schemas.isGiven();
     RecordFormat recordFormat =
-        recordFormat(new Display(nullText, streams.isOutTerminal(), isDecoded));
+        recordFormat(new Display(nullText, streams.isOutTerminal(), isDecoded || isCsv()));
     Predicate<Consumed> filter = filters.isEmpty() ? record -> true : RecordFilter.of(filters);
     try (Progress progress = Progress.ofOutput(streams, "records")) {
       Warnings warnings = new Warnings("consume", streams, progress);
       // On a terminal the reason is printed with the record, unless that is not shown whole.
-      boolean showsReasons = streams.isOutTerminal() && filters.isEmpty() && template == null;
+      boolean showsReasons =
+          streams.isOutTerminal() && filters.isEmpty() && template == null && !isCsv();
       Consumer<String> undecoded = showsReasons ? reason -> {} : warnings::print;
+      Optional<Latest> latest =
+          isLatest ? Optional.of(new Latest(temporaryDirectory())) : Optional.empty();
+      var selection = new Printing.Selection(latest, filter);
       try (Decoding decoding =
-          new Decoding(schemas, broker, clock, isDecoded, isPrefixed, undecoded)) {
-        Printing printing = new Printing(streams, progress, decoding, filter, recordFormat, limits);
-        return shareGroup == null
-            ? read(start, until, printing, warnings)
-            : readShared(limits.count(), printing, warnings);
+              new Decoding(schemas, broker, clock, isDecoded, isPrefixed, undecoded);
+          Printing printing =
+              new Printing(streams, progress, decoding, selection, recordFormat, limits)) {
+        int exitCode =
+            shareGroup == null
+                ? read(until, printing, warnings)
+                : readShared(limits.count(), printing, warnings);
+        printing.printHeldBack();
+        latest
+            .map(Latest::keyless)
+            .filter(keyless -> keyless > 0)
+            .ifPresent(keyless ->
+                warnings.print("--latest left out %,d record(s) without a key".formatted(keyless)));
+        requireComplete(until, printing, decoding);
+        printing.finish();
+        return exitCode;
       }
-    } catch (WakeupException stopped) {
-      return ExitCode.OK;
     } catch (KafkaException e) {
       throw broker.failure(String.join(", ", topics) + " could not be read", e);
     }
   }
 
-  private int read(StartingPoint start, Reading.Until until, Printing printing, Warnings warnings) {
+  /** An interrupt is the ordinary end of a command that has no other. */
+  private void requireComplete(Reading.Until until, Printing printing, Decoding decoding) {
+    if (!until.atEnd() && until.to() == null && count == null && idleTimeout == null) {
+      return;
+    } else if (printing.isInterrupted()) {
+      throw CommandException.failed("the output is incomplete: the command was interrupted");
+    } else if (decoding.hasHiddenFields() && !Boolean.FALSE.equals(decode)) {
+      throw CommandException.failed(
+          "the output may be incomplete: a filter or a field needed data that was not decoded. With --no-decode, such data counts as plain bytes.");
+    }
+  }
+
+  private static Path temporaryDirectory() {
+    String chosen = System.getenv().getOrDefault("TMPDIR", "");
+    return Path.of(chosen.isEmpty() ? System.getProperty("java.io.tmpdir") : chosen);
+  }
+
+  private int read(Reading.Until until, Printing printing, Warnings warnings) {
     String level = broker.property(ConsumerConfig.ISOLATION_LEVEL_CONFIG).orElse("read_committed");
-    try (KafkaConsumer<byte[], byte[]> consumer = consumer(start, level);
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer(until, level);
         BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      stop.whenAsked(consumer::wakeup);
+      stop.whenAsked(() -> {
+        printing.stop();
+        consumer.wakeup();
+      });
       // The consumer has rejected any other value.
       IsolationLevel isolation = IsolationLevel.valueOf(level.toUpperCase(Locale.ROOT));
-      var transactions = new OpenTransactions(admin, isolation, warnings);
+      var transactions =
+          new OpenTransactions(
+              admin, isolation, () -> consumer(until, "read_uncommitted"), warnings);
       Reading reading = new Reading(consumer, broker, clock, warnings, until, transactions);
       if (group == null) {
-        reading.assign(topics, partition, start);
+        reading.assign(topics, partition, until.from());
         if (tail != null) {
           reading.seekToTail(tail);
         }
@@ -258,6 +341,8 @@ public final class ConsumeCommand implements Callable<Integer> {
         reading.join(topics);
       }
       reading.run(printing);
+    } catch (WakeupException _) {
+      // The printing knows of the interrupt.
     }
     return ExitCode.OK;
   }
@@ -282,13 +367,26 @@ public final class ConsumeCommand implements Callable<Integer> {
               ? AcknowledgeType.ACCEPT
               : AcknowledgeType.valueOf(ack.toUpperCase(Locale.ROOT));
       ShareReading reading = new ShareReading(consumer, type, warnings);
-      stop.whenAsked(reading::stop);
+      // Unlike a wakeup, this cannot interrupt the last acknowledgements.
+      stop.whenAsked(printing::stop);
       boolean isAcknowledged = reading.run(topics, printing, broker.timeoutMs());
+      if (!printing.isDone()) {
+        requireLeaders();
+      }
       if (printing.printed() == 0 && streams.isOutTerminal()) {
         warnings.print(
             "no record was delivered. A new share group starts at the end of a topic; `tidelog groups reset` moves it.");
       }
       return isAcknowledged ? ExitCode.OK : ExitCode.FAILED;
+    }
+  }
+
+  /** A share consumer is also idle if its brokers are gone. */
+  private void requireLeaders() {
+    try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      Partitions partitions = new Partitions(admin);
+      topics.forEach(
+          topic -> partitions.offsets(partitions.of(topic, List.of()), OffsetSpec.latest()));
     }
   }
 
@@ -367,14 +465,9 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     from = isFromBeginning ? "beginning" : from;
     checkSharing();
-    if (template != null && (json || format != null)) {
-      throw CommandException.usage("--template cannot be used with --format or --json");
-    }
+    checkOutput();
     if (count != null && count < 0) {
       throw CommandException.usage("--count is " + count + ", expected 0 or more");
-    }
-    if (json && format != null && !format.equals("json")) {
-      throw CommandException.usage("--json cannot be used with --format " + format);
     }
     if (tail != null && (tail < 0 || tail > Tail.MAX_RECORDS)) {
       throw CommandException.usage("--tail is " + tail + ", expected 0 to " + Tail.MAX_RECORDS);
@@ -395,8 +488,36 @@ public final class ConsumeCommand implements Callable<Integer> {
     return start;
   }
 
+  private void checkOutput() {
+    boolean hasFormat = json || csv || format != null;
+    if (template != null && hasFormat) {
+      throw CommandException.usage("--template cannot be used with --format, --json or --csv");
+    } else if (json && csv) {
+      throw CommandException.usage("--json cannot be used with --csv");
+    } else if ((json || csv) && format != null && !format.equals(json ? "json" : "csv")) {
+      throw CommandException.usage(
+          (json ? "--json" : "--csv") + " cannot be used with --format " + format);
+    } else if ((fields != null || keepsFormulas) && !isCsv()) {
+      throw CommandException.usage("--fields and --keep-formulas need --csv");
+    } else if (isTotal && (hasFormat || template != null)) {
+      throw CommandException.usage("--total prints only a number, and takes no format or template");
+    } else if ((isTotal || isLatest) && (group != null || shareGroup != null)) {
+      throw CommandException.usage(
+          "--latest and --total cannot be used with a group: they would take records from it without printing them");
+    }
+  }
+
+  private boolean isCsv() {
+    return csv || "csv".equals(format);
+  }
+
   private RecordFormat recordFormat(Display display) {
-    if (template != null) {
+    if (isTotal) {
+      return RecordFormat.total(streams.out());
+    } else if (isCsv()) {
+      String columns = fields == null ? CsvOutput.DEFAULT_FIELDS : fields;
+      return new CsvOutput(streams.out(), display, columns, keepsFormulas);
+    } else if (template != null) {
       return new Template(streams.out(), display, template);
     }
     return switch (format != null ? format : json ? "json" : "value") {
@@ -407,14 +528,14 @@ public final class ConsumeCommand implements Callable<Integer> {
       case "json" -> RecordFormat.json(streams.out());
       default ->
           throw CommandException.usage(
-              "--format is \"" + format + "\", expected value, key-value, text or json");
+              "--format is \"" + format + "\", expected value, key-value, text, json or csv");
     };
   }
 
-  private KafkaConsumer<byte[], byte[]> consumer(StartingPoint start, String isolationLevel) {
+  private KafkaConsumer<byte[], byte[]> consumer(Reading.Until until, String isolationLevel) {
     Map<String, Object> settings =
         Reading.consumerSettings(
-            switch (start.kind()) {
+            switch (until.from().kind()) {
               case BEGINNING, TIME -> "earliest";
               case END -> "latest";
               case OFFSET -> "none";
@@ -423,10 +544,18 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     }
-    if (tail != null) {
-      // Each step of the search first waits for the pending fetch at the end of the log.
-      settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, TAIL_FETCH_WAIT_MS);
+    if (until.atEnd() || tail != null) {
+      // Closing, and each step of the search for a tail, wait for the pending fetch at the end.
+      settings.put(
+          ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
+          until.atEnd() ? SHORT_FETCH_WAIT_MS : TAIL_FETCH_WAIT_MS);
     }
-    return broker.connect(settings, properties -> new KafkaConsumer<>(properties));
+    return broker.connect(
+        settings,
+        properties -> {
+          TUNING.forEach(properties::putIfAbsent);
+          properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, isolationLevel);
+          return new KafkaConsumer<>(properties);
+        });
   }
 }

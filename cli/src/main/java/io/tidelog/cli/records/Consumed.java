@@ -37,8 +37,17 @@ final class Consumed {
     return record;
   }
 
+  /** What a filter or a field's path looks into: the JSON of decoded data, or else the bytes. */
+  byte[] content(Side side) {
+    Part part = decoded(side);
+    if (part.error() != null) {
+      decoding.noteHiddenFields();
+    }
+    return part.jsonOrBytes();
+  }
+
   /** Decoded if it has a schema or a number format. */
-  Part decoded(Side side) {
+  private Part decoded(Side side) {
     if (parts[side.ordinal()] == null) {
       parts[side.ordinal()] = decoding.decode(record, side);
     }

@@ -31,6 +31,7 @@ final class Decoding implements AutoCloseable {
   private long failures;
   private boolean hasGuessed;
   private boolean hasUnchecked;
+  private boolean hasHiddenFields;
 
   /**
    * Reads the schema files.
@@ -64,6 +65,15 @@ final class Decoding implements AutoCloseable {
 
   boolean isShown(Side side) {
     return isShown || side.of(keyFormat, valueFormat) != null;
+  }
+
+  void noteHiddenFields() {
+    hasHiddenFields = true;
+  }
+
+  /** Whether a filter or a field's path has met data that could not be decoded. */
+  boolean hasHiddenFields() {
+    return hasHiddenFields;
   }
 
   Consumed.Part decode(ConsumerRecord<byte[], byte[]> record, Side side) {

@@ -2,15 +2,20 @@ package io.tidelog.cli.records;
 
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.Partitions;
-import io.tidelog.cli.client.StartingPoint;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.NullMarked;
@@ -29,6 +34,7 @@ final class OpenTransactions {
 
   private final Partitions lookup;
   private final IsolationLevel isolation;
+  private final Supplier<Consumer<byte[], byte[]>> uncommittedReaders;
   private final Warnings warnings;
 
   /** The last stable offset that was last reported. */
@@ -45,7 +51,12 @@ final class OpenTransactions {
 
   private long lookedAtNs = System.nanoTime();
 
-  OpenTransactions(BrokerAdmin admin, IsolationLevel isolation, Warnings warnings) {
+  OpenTransactions(
+      BrokerAdmin admin,
+      IsolationLevel isolation,
+      Supplier<Consumer<byte[], byte[]>> uncommittedReaders,
+      Warnings warnings) {
+    this.uncommittedReaders = uncommittedReaders;
     this.lookup = new Partitions(admin);
     this.isolation = isolation;
     this.warnings = warnings;
@@ -102,10 +113,41 @@ final class OpenTransactions {
     return ends;
   }
 
-  /** The offsets of a position, also where they are behind an open transaction. */
-  Map<TopicPartition, Long> uncommittedOffsets(
-      Collection<TopicPartition> partitions, StartingPoint position) {
-    return lookup.resolve(partitions, position);
+  /**
+   * Reads past the open transactions, and returns the partitions that have no wanted record there.
+   *
+   * @param ends where to stop in each partition
+   */
+  Set<TopicPartition> withoutWanted(
+      Map<TopicPartition, Long> ends,
+      ToLongFunction<TopicPartition> position,
+      LongPredicate isWantedTime,
+      long timeoutMs) {
+    Set<TopicPartition> without = new HashSet<>();
+    Set<TopicPartition> unknown = new HashSet<>(ends.keySet());
+    try (Consumer<byte[], byte[]> reader = uncommittedReaders.get()) {
+      reader.assign(ends.keySet());
+      unknown.forEach(partition -> reader.seek(partition, position.applyAsLong(partition)));
+      long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+      while (!unknown.isEmpty() && System.nanoTime() - deadlineNs < 0) {
+        var records = reader.poll(Duration.ofMillis(200));
+        for (TopicPartition partition : List.copyOf(unknown)) {
+          long end = ends.get(partition);
+          boolean hasWanted =
+              records.records(partition).stream()
+                  .anyMatch(
+                      record -> record.offset() < end && isWantedTime.test(record.timestamp()));
+          if (hasWanted || reader.position(partition) >= end) {
+            unknown.remove(partition);
+            reader.pause(List.of(partition));
+            if (!hasWanted) {
+              without.add(partition);
+            }
+          }
+        }
+      }
+    }
+    return without;
   }
 
   /** The end of the log, given the end that the consumer sees. */

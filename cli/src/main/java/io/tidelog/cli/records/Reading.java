@@ -1,7 +1,6 @@
 package io.tidelog.cli.records;
 
 import static java.util.Comparator.comparing;
-import static java.util.stream.Collectors.toMap;
 
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.StartingPoint;
@@ -9,11 +8,13 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.storage.text.Suggestion;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -21,7 +22,6 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
@@ -31,8 +31,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Reads records and writes each to the output, until it has enough records, reaches the end, is
- * woken up or finds the output closed. It commits a group's offsets only for the records that it
- * has written.
+ * woken up or finds the output closed.
  */
 final class Reading {
   static final String UNASSIGNED =
@@ -53,20 +52,33 @@ final class Reading {
   /** The first offset that is not printed; absent without --to, and until its time has come. */
   private final Map<TopicPartition, Long> limits = new HashMap<>();
 
-  private final Map<TopicPartition, OffsetAndMetadata> written = new HashMap<>();
-  private boolean isMember;
+  /** Present for a member of a group. */
+  private Optional<Commits> commits = Optional.empty();
+
   private boolean hasPartitions;
 
-  /** When reading began, or the group last added partitions. They get the whole timeout. */
-  private long assignedAtNs = System.nanoTime();
+  /** When a position last advanced, or the group added partitions. They get the whole timeout. */
+  private long advancedAtNs = System.nanoTime();
 
   /**
    * Where reading stops.
    *
+   * @param from a time here is also the lower bound of a time in {@code to}
    * @param to null for no such position
    * @param atEnd whether to stop where the topic ended when reading began
    */
-  record Until(StartingPoint to, boolean atEnd) {}
+  record Until(StartingPoint from, StartingPoint to, boolean atEnd) {
+    boolean isTime() {
+      return to != null && to.kind() == StartingPoint.Kind.TIME;
+    }
+
+    /** Timestamps come in any order, so each record up to the end of the log is tested. */
+    boolean includes(long timestamp) {
+      return !isTime()
+          || (timestamp < to.number()
+              && (from.kind() != StartingPoint.Kind.TIME || timestamp >= from.number()));
+    }
+  }
 
   Reading(
       KafkaConsumer<byte[], byte[]> consumer,
@@ -175,7 +187,8 @@ final class Reading {
 
   /** Reads as a member of the group that the consumer was made for. */
   void join(List<String> topics) {
-    isMember = true;
+    Commits member = new Commits(consumer, warnings);
+    commits = Optional.of(member);
     consumer.subscribe(
         topics,
         new ConsumerRebalanceListener() {
@@ -185,24 +198,41 @@ final class Reading {
             transactions.look(consumer.assignment());
             ends.putAll(consumer.endOffsets(partitions));
             if (!partitions.isEmpty()) {
-              assignedAtNs = System.nanoTime();
+              advancedAtNs = System.nanoTime();
             }
           }
 
           @Override
           public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            written.keySet().removeAll(partitions);
+            hasPartitions = false;
+            member.revoke(partitions);
+          }
+
+          @Override
+          public void onPartitionsLost(Collection<TopicPartition> partitions) {
+            hasPartitions = false;
+            member.lose();
           }
         });
   }
 
   /** Reads and writes until there is a reason to stop. */
   void run(Printing printing) {
+    try {
+      read(printing);
+    } finally {
+      commits.ifPresent(Commits::commit);
+    }
+  }
+
+  private void read(Printing printing) {
     printing.restartWait();
+    advancedAtNs = System.nanoTime();
     boolean hasWarned = false;
     while (!printing.isDone()) {
       findLimits();
       if (isAtEnd()) {
+        commits.ifPresent(Commits::commit);
         Map<TopicPartition, Long> held = findHeldBack();
         if (held.isEmpty()) {
           return;
@@ -211,31 +241,36 @@ final class Reading {
         continue;
       }
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-      findLimits();
-      for (TopicPartition partition : records.partitions()) {
-        write(partition, records.records(partition), printing);
+      if (!records.isEmpty()) {
+        findLimits();
+        print(wanted(records), printing);
+        printing.restartWait();
       }
-      if (!printing.flush()) {
-        return;
+      if (!records.isEmpty() || !records.nextOffsets().isEmpty()) {
+        advancedAtNs = System.nanoTime(); // Also over aborted records, which may take long.
       }
-      commit();
+      commits.ifPresent(Commits::commitIfDue);
       if (transactions.lookAgain(consumer.assignment())) {
         transactions.report(this::positionIfWanted);
       }
-      long assignedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - assignedAtNs);
-      boolean isOverdue = Math.min(printing.quietMs(), assignedMs) > broker.timeoutMs();
-      if (isOverdue && expectsNothingNew()) {
-        warnOfMissingTail();
+      long overdueMs =
+          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - advancedAtNs) - broker.timeoutMs();
+      if (printing.isIdle() && hasPartitions && findUnread().isEmpty()) {
+        transactions.report(this::positionIfWanted);
         return;
-      } else if (isOverdue && !hasPartitions && !hasWarned) {
+      } else if (overdueMs > printing.idleMs() || (overdueMs > 0 && expectsNothingNew())) {
+        throw stalled();
+      } else if (overdueMs > 0 && !hasPartitions && !hasWarned) {
         // A rebalance may take minutes.
         hasWarned = true;
         warnings.print(UNASSIGNED);
       }
     }
-    if (printing.isIdle()) {
-      transactions.report(this::positionIfWanted);
-    }
+  }
+
+  private void print(List<ConsumerRecord<byte[], byte[]>> records, Printing printing) {
+    Printing.Batch batch = printing.start(records);
+    commits.ifPresentOrElse(member -> member.await(batch), batch::await);
   }
 
   /** The high watermark of each partition whose wanted records a transaction may hide. */
@@ -246,16 +281,11 @@ final class Reading {
           long position = positionIfWanted(end.getKey());
           return position < 0 || position >= end.getValue();
         });
-    if (until.to() != null && until.to().kind() == StartingPoint.Kind.TIME) {
-      // A transaction that began after that time hides nothing that is wanted.
-      transactions
-          .uncommittedOffsets(
-              held.keySet().stream().filter(limits::containsKey).toList(), until.to())
-          .forEach((partition, limit) -> {
-            if (consumer.position(partition) >= limit) {
-              held.remove(partition);
-            }
-          });
+    if (until.isTime() && !held.isEmpty()) {
+      held.keySet()
+          .removeAll(
+              transactions.withoutWanted(
+                  held, consumer::position, until::includes, broker.timeoutMs()));
     }
     return held;
   }
@@ -282,9 +312,9 @@ final class Reading {
   private void extendEnds(Map<TopicPartition, Long> later) {
     ends.putAll(later);
     if (until.to() != null && until.to().kind() != StartingPoint.Kind.OFFSET) {
-      List<TopicPartition> limited = later.keySet().stream().filter(limits::containsKey).toList();
-      limits.putAll(limitsOf(limited));
+      later.forEach(limits::replace);
     }
+    advancedAtNs = System.nanoTime();
     consumer.resume(later.keySet());
   }
 
@@ -293,11 +323,7 @@ final class Reading {
     return CommandException.failed(
         "the output may lack committed records: an open transaction holds back offsets %d to %d of %s%s. `tidelog explain lso %s` names it, and a larger --timeout waits longer for it."
             .formatted(
-                consumer.position(first),
-                held.get(first) - 1,
-                first,
-                held.size() == 1 ? "" : ", and " + (held.size() - 1) + " more partition(s)",
-                first.topic()));
+                consumer.position(first), held.get(first) - 1, first, others(held), first.topic()));
   }
 
   /** -1 if the partition is not assigned, or --to asks for nothing from its position on. */
@@ -307,55 +333,45 @@ final class Reading {
     }
     long position = consumer.position(partition);
     // The limit of a time or of "end" is the consumer's end, if a transaction hides the real one.
-    boolean isLimitHeld =
-        until.to() != null
-            && until.to().kind() != StartingPoint.Kind.OFFSET
-            && limitOf(partition) >= ends.getOrDefault(partition, 0L);
+    boolean isLimitHeld = until.to() != null && until.to().kind() != StartingPoint.Kind.OFFSET;
     return position < limitOf(partition) || isLimitHeld ? position : -1;
   }
 
   private void findLimits() {
     StartingPoint to = until.to();
-    if (to == null || (to.kind() == StartingPoint.Kind.TIME && clock.millis() < to.number())) {
+    if (to == null || (until.isTime() && clock.millis() < to.number())) {
       return;
     }
     List<TopicPartition> open =
         consumer.assignment().stream().filter(p -> !limits.containsKey(p)).toList();
-    if (open.isEmpty()) {
-      return;
-    } else if (to.kind() == StartingPoint.Kind.TIME) {
-      transactions.look(consumer.assignment()); // The time may have come after reading began.
+    if (!open.isEmpty() && until.isTime() && !until.atEnd()) {
+      // The time may have come after reading began.
+      transactions.look(consumer.assignment());
+      ends.putAll(consumer.endOffsets(open));
+      advancedAtNs = System.nanoTime();
     }
-    limits.putAll(limitsOf(open));
+    open.forEach(
+        p -> limits.put(p, to.kind() == StartingPoint.Kind.OFFSET ? to.number() : ends.get(p)));
   }
 
-  private Map<TopicPartition, Long> limitsOf(List<TopicPartition> partitions) {
-    StartingPoint to = until.to();
-    if (to.kind() == StartingPoint.Kind.TIME) {
-      return offsetsAt(partitions, to.number());
-    }
-    return partitions.stream()
-        .collect(
-            toMap(p -> p, p -> to.kind() == StartingPoint.Kind.END ? ends.get(p) : to.number()));
-  }
-
-  private void write(
-      TopicPartition partition, List<ConsumerRecord<byte[], byte[]>> records, Printing printing) {
-    long limit = limitOf(partition);
-    ConsumerRecord<byte[], byte[]> last = null;
-    for (ConsumerRecord<byte[], byte[]> record : records) {
-      if (record.offset() >= limit) {
-        consumer.pause(List.of(partition));
-        consumer.seek(partition, record.offset()); // The end of a transaction may raise the limit.
-        break;
-      } else if (!printing.offer(record)) {
-        break;
+  /** The records to print. Pauses each partition that has reached its end. */
+  private List<ConsumerRecord<byte[], byte[]>> wanted(ConsumerRecords<byte[], byte[]> records) {
+    List<ConsumerRecord<byte[], byte[]>> wanted = new ArrayList<>(records.count());
+    for (TopicPartition partition : records.partitions()) {
+      long stop = stopOf(partition);
+      for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+        if (record.offset() >= stop) {
+          consumer.pause(List.of(partition));
+          consumer.seek(partition, record.offset()); // The end of a transaction may raise the stop.
+          break;
+        } else if (until.includes(record.timestamp())) {
+          wanted.add(record);
+        } else {
+          commits.ifPresent(member -> member.postpone(record));
+        }
       }
-      last = record;
     }
-    if (last != null) { // With the epoch, the group's next consumer detects a truncation.
-      written.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));
-    }
+    return wanted;
   }
 
   private long limitOf(TopicPartition partition) {
@@ -376,13 +392,6 @@ final class Reading {
             && consumer.assignment().stream().allMatch(p -> stopOf(p) <= ends.getOrDefault(p, 0L)));
   }
 
-  private void commit() {
-    if (isMember && !written.isEmpty()) {
-      consumer.commitSync(written);
-      written.clear();
-    }
-  }
-
   /** With the consumer group protocol, a member's first assignment can be empty. */
   private boolean isAtEnd() {
     return (until.atEnd() || !limits.isEmpty())
@@ -391,23 +400,36 @@ final class Reading {
   }
 
   /**
-   * If the last records of a log are lost, fetches stay empty below the end offset. A broker that
-   * still responds to ListOffsets is in that state; for any other the request times out.
+   * The ends of the partitions that have more records to print. Silence alone proves nothing, so
+   * this asks the leaders, and fails if one does not respond.
    */
-  private void warnOfMissingTail() {
-    if (!hasPartitions) {
-      throw CommandException.unreachable(
-          "the group assigned no partitions within %d s"
-              .formatted(TimeUnit.MILLISECONDS.toSeconds(broker.timeoutMs())));
+  private Map<TopicPartition, Long> findUnread() {
+    Map<TopicPartition, Long> unread = new HashMap<>(consumer.endOffsets(consumer.assignment()));
+    unread.replaceAll((partition, end) -> Math.min(end, stopOf(partition)));
+    unread.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
+    return unread;
+  }
+
+  /** If the last records of a log are lost, fetches stay empty below the end offset. */
+  private CommandException stalled() {
+    long seconds = TimeUnit.MILLISECONDS.toSeconds(broker.timeoutMs());
+    if (consumer.assignment().isEmpty()) {
+      return CommandException.unreachable(
+          "the group assigned no partitions within %d s".formatted(seconds));
     }
-    for (TopicPartition partition : consumer.endOffsets(consumer.assignment()).keySet()) {
-      long position = consumer.position(partition);
-      long end = Math.min(limitOf(partition), ends.getOrDefault(partition, position));
-      if (position < end) {
-        warnings.print(
-            "the broker returned no records for offsets %d to %d of %s; they may be lost. Run `tidelog verify`."
-                .formatted(position, end - 1, partition));
-      }
+    Map<TopicPartition, Long> unread = findUnread();
+    if (unread.isEmpty()) {
+      return CommandException.failed(
+          "the output is incomplete: the log now ends earlier than when reading began. Run `tidelog health`.");
     }
+    TopicPartition first = Collections.min(unread.keySet(), comparing(TopicPartition::toString));
+    return CommandException.failed(
+        "the output is incomplete: within %d s the broker returned no records for offsets %d to %d of %s%s; they may be lost. Run `tidelog health` and `tidelog verify`."
+            .formatted(
+                seconds, consumer.position(first), unread.get(first) - 1, first, others(unread)));
+  }
+
+  private static String others(Map<TopicPartition, Long> partitions) {
+    return partitions.size() == 1 ? "" : ", and " + (partitions.size() - 1) + " more partition(s)";
   }
 }

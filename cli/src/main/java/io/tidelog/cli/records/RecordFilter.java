@@ -29,12 +29,12 @@ final class RecordFilter {
   private record Fields(Consumed consumed) implements Filter.Input {
     @Override
     public ByteBuffer key() {
-      return RecordFormat.wrap(consumed.decoded(Side.KEY).jsonOrBytes());
+      return RecordFormat.wrap(consumed.content(Side.KEY));
     }
 
     @Override
     public ByteBuffer value() {
-      return RecordFormat.wrap(consumed.decoded(Side.VALUE).jsonOrBytes());
+      return RecordFormat.wrap(consumed.content(Side.VALUE));
     }
 
     @Override

@@ -20,6 +20,22 @@ interface RecordFormat {
 
   void write(Consumed record);
 
+  /** Called only if the output is complete, with the number of its records. */
+  default void finish(long count) {}
+
+  /** No record, and their number at the end. */
+  static RecordFormat total(PrintStream out) {
+    return new RecordFormat() {
+      @Override
+      public void write(Consumed record) {}
+
+      @Override
+      public void finish(long count) {
+        out.println(count);
+      }
+    };
+  }
+
   /** The value. */
   static RecordFormat value(PrintStream out, Display display) {
     return record -> {

@@ -1,14 +1,18 @@
 package io.tidelog.cli.records;
 
+import io.tidelog.cli.terminal.CommandException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.ShareConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicIdPartition;
@@ -27,7 +31,7 @@ final class ShareReading {
   private final ShareConsumer<byte[], byte[]> consumer;
   private final AcknowledgeType acknowledgement;
   private final Warnings warnings;
-  private volatile boolean isStopped;
+  private boolean isAcknowledged = true;
 
   ShareReading(
       ShareConsumer<byte[], byte[]> consumer, AcknowledgeType acknowledgement, Warnings warnings) {
@@ -64,11 +68,6 @@ final class ShareReading {
         ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
   }
 
-  /** From any thread. Unlike a wakeup, this cannot interrupt the last acknowledgements. */
-  void stop() {
-    isStopped = true;
-  }
-
   /**
    * Returns whether the broker took every acknowledgement.
    *
@@ -77,30 +76,61 @@ final class ShareReading {
   boolean run(List<String> topics, Printing printing, long timeoutMs) {
     consumer.subscribe(topics);
     printing.restartWait();
-    boolean isOpen = true;
-    boolean hasLooked = false;
-    boolean isAcknowledged = true;
-    while (isOpen && !isStopped && !printing.isDone()) {
-      ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-      int written = 0;
-      for (ConsumerRecord<byte[], byte[]> record : records) {
-        written += printing.offer(record) ? 1 : 0;
-      }
-      isOpen = printing.flush();
-      for (ConsumerRecord<byte[], byte[]> record : records) {
-        consumer.acknowledge(
-            record, isOpen && written-- > 0 ? acknowledgement : AcknowledgeType.RELEASE);
-      }
+    boolean isAssigned = false;
+    boolean hasWarned = false;
+    while (!printing.isDone() && !(isAssigned && printing.isIdle())) {
+      List<ConsumerRecord<byte[], byte[]>> records = poll(POLL);
       if (!records.isEmpty()) {
-        isAcknowledged &= commit();
-      } else if (!hasLooked && printing.quietMs() > timeoutMs) {
-        hasLooked = true;
-        if (!hasFetched()) {
+        print(records, printing);
+      }
+      if (!records.isEmpty() || (!isAssigned && hasFetched())) {
+        isAssigned = true;
+        printing.restartWait();
+      } else if (!isAssigned && printing.quietMs() > timeoutMs) {
+        if (!hasWarned) {
+          hasWarned = true;
           warnings.print(Reading.UNASSIGNED);
+        }
+        if (printing.isIdle()) {
+          throw CommandException.unreachable("the group assigned no partitions in time");
         }
       }
     }
     return isAcknowledged;
+  }
+
+  /** While a slow reader blocks the output, renews the locks of the records that wait. */
+  private void print(List<ConsumerRecord<byte[], byte[]>> records, Printing printing) {
+    Duration patience = Duration.ofMillis(consumer.acquisitionLockTimeoutMs().orElse(30_000) / 2);
+    Printing.Batch batch = printing.start(records);
+    List<ConsumerRecord<byte[], byte[]>> held = records;
+    while (!batch.await(patience)) {
+      if (acknowledge(held, batch, AcknowledgeType.RENEW)) {
+        held = poll(patience); // Returns the renewed records, and no others.
+      } else {
+        held = List.of();
+      }
+    }
+    acknowledge(held, batch, AcknowledgeType.RELEASE);
+  }
+
+  /** Returns whether the broker has taken the acknowledgement of an unwritten record. */
+  private boolean acknowledge(
+      List<ConsumerRecord<byte[], byte[]>> held,
+      Printing.Batch batch,
+      AcknowledgeType ofUnwritten) {
+    Set<ConsumerRecord<byte[], byte[]>> written =
+        Collections.newSetFromMap(new IdentityHashMap<>());
+    written.addAll(batch.written());
+    held.forEach(record ->
+        consumer.acknowledge(record, written.contains(record) ? acknowledgement : ofUnwritten));
+    return commit() && !written.containsAll(held);
+  }
+
+  private List<ConsumerRecord<byte[], byte[]>> poll(Duration timeout) {
+    List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+    consumer.poll(timeout).forEach(records::add);
+    return records;
   }
 
   /** A share consumer has no method that returns its assignment. */
@@ -111,16 +141,17 @@ final class ShareReading {
   }
 
   private boolean commit() {
-    boolean isAcknowledged = true;
+    boolean isTaken = true;
     for (Map.Entry<TopicIdPartition, Optional<KafkaException>> result :
         consumer.commitSync().entrySet()) {
       if (result.getValue().isPresent()) {
-        isAcknowledged = false;
+        isTaken = false;
         warnings.print(
             "records of %s were printed but not acknowledged, so they may be delivered again (%s)"
                 .formatted(result.getKey().topicPartition(), result.getValue().get().getMessage()));
       }
     }
-    return isAcknowledged;
+    isAcknowledged &= isTaken;
+    return isTaken;
   }
 }

@@ -6,7 +6,7 @@
  * <p>Uses: cli.client, cli.terminal, schemas, schemas.format, schemas.source, storage.runtime,
  * storage.text, Jackson, Kafka's clients, picocli.
  *
- * <p>Threads: the main thread. The producer's thread reports acknowledgements, and a virtual thread
- * looks for open transactions.
+ * <p>Threads: the main thread. The producer's thread reports acknowledgements, one thread prints
+ * records, and a virtual thread looks for open transactions.
  */
 package io.tidelog.cli.records;

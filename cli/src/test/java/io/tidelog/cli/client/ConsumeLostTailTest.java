@@ -20,7 +20,7 @@ class ConsumeLostTailTest {
   @TempDir Path quarantine;
 
   @Test
-  void exit_at_end_names_the_offsets_that_were_given_up_at_the_end() throws Exception {
+  void exit_at_end_fails_and_names_the_offsets_that_were_given_up_at_the_end() throws Exception {
     Path segment = data.resolve("t-0/00000000000000000000.log");
     try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
       for (String line : new String[] {"a", "b"}) {
@@ -38,7 +38,7 @@ class ConsumeLostTailTest {
 
       assertThat(run.out()).isEqualTo("a\n");
       assertThat(run.err()).contains("no records for offsets 1 to 1 of t-0");
-      assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+      assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     }
   }
 
