@@ -9,7 +9,7 @@ import java.util.Map;
  * null. Control characters and lone surrogates are escaped, so that the line is valid UTF-8.
  */
 public final class JsonLine {
-  private final StringBuilder line = new StringBuilder();
+  private final StringBuilder line = new StringBuilder(256);
 
   /** A value that is compact JSON already. */
   public record Raw(String json) {
@@ -67,8 +67,14 @@ public final class JsonLine {
 
   private void appendText(String text) {
     line.append('"');
+    int plainFrom = 0;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
+      if (c >= ' ' && c <= '~' && c != '"' && c != '\\') {
+        continue;
+      }
+      line.append(text, plainFrom, i);
+      plainFrom = i + 1;
       switch (c) {
         case '"' -> line.append("\\\"");
         case '\\' -> line.append("\\\\");
@@ -78,7 +84,7 @@ public final class JsonLine {
         default -> appendCharacter(text, i);
       }
     }
-    line.append('"');
+    line.append(text, plainFrom, text.length()).append('"');
   }
 
   private void appendCharacter(String text, int at) {

@@ -2,6 +2,7 @@ package io.tidelog.cli.terminal;
 
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,8 +23,9 @@ public final class JsonRows implements Rows {
   public void row(Row row) {
     Map<String, Object> object = new LinkedHashMap<>();
     object.put("kind", row.kind());
-    object.putAll(object(row));
-    out.println(JsonLine.of(object));
+    row.fields().forEach((name, value) -> put(object, name, value));
+    // println would pass each character through a writer and an encoder.
+    out.writeBytes((JsonLine.of(object) + System.lineSeparator()).getBytes(StandardCharsets.UTF_8));
   }
 
   private static Map<String, Object> object(Row row) {

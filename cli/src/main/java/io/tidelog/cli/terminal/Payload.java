@@ -13,10 +13,16 @@ import java.util.Optional;
  * Shows the bytes of a key or a value: as text where they are UTF-8, else so that nothing is lost.
  */
 public final class Payload {
+  private static final char REPLACEMENT = 0xfffd;
+
   private Payload() {}
 
   /** The text, if the bytes are UTF-8. */
   public static Optional<String> text(ByteBuffer bytes) {
+    String lenient = new String(copy(bytes), StandardCharsets.UTF_8);
+    if (lenient.indexOf(REPLACEMENT) < 0) {
+      return Optional.of(lenient); // Several times faster than a decoder.
+    }
     try {
       return Optional.of(StandardCharsets.UTF_8.newDecoder().decode(bytes.duplicate()).toString());
     } catch (CharacterCodingException e) {
