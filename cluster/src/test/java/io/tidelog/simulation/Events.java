@@ -201,7 +201,13 @@ final class Events {
 
   /** Counts something that a sample of seeds must go through. */
   void count(String what) {
-    counts.merge(what, 1, Integer::sum);
+    count(what, 1);
+  }
+
+  void count(String what, long times) {
+    if (times > 0) {
+      counts.merge(what, Math.toIntExact(times), Integer::sum);
+    }
   }
 
   Map<String, Integer> counts() {

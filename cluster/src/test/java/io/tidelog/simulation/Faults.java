@@ -312,8 +312,22 @@ final class Faults {
     NodeDisks disks = machine.disks;
     SimDisk disk = disks.of(events.oneOf(NodeDisks.DATA));
     disk.cutPowerAtChange(events.random.nextInt(1, 15));
-    machine.whenDown = ending -> {};
+    machine.whenDown = ending -> damageJournal(machine);
     cutPowerSoon(machine, disks);
+  }
+
+  /** The broker knows of that loss, but the other replicas must have the records. */
+  private void damageJournal(Machine machine) {
+    if (sim.scenario.has(Scenario.Extra.JOURNAL)
+        && sim.scenario.has(Fault.DAMAGE)
+        && events.percent(60)
+        && !machine.hasDiskTrouble()
+        && sim.partitionsOf(machine).stream().noneMatch(History::isSole)
+        && victimize(machine)
+        && machine.journaling.damage()) {
+      damaged.add(machine);
+      sim.partitionsOf(machine).forEach(partition -> partition.damagedOn.add(machine.id));
+    }
   }
 
   private void cutPowerSoon(Machine machine, NodeDisks disks) {

@@ -36,6 +36,8 @@ final class Machine {
 
   final int id;
 
+  final Journaling journaling;
+
   NodeDisks disks;
 
   /** Null while the broker is down. */
@@ -101,6 +103,7 @@ final class Machine {
     this.events = sim.events;
     this.id = id;
     this.disks = new NodeDisks(events);
+    this.journaling = new Journaling(this, events);
   }
 
   /** Whether startup has ended and shutdown has not begun. */
@@ -164,6 +167,7 @@ final class Machine {
             (kind, sentence) -> {
               if (starting.isAlive()) {
                 note(sentence);
+                journaling.told(sentence);
               }
               events.count("store: " + kind);
             });
@@ -212,6 +216,7 @@ final class Machine {
     @Override
     public Dispatcher beforeListening(BrokerHooks.Components opened, Dispatcher handlers) {
       components = opened;
+      disks.isReplayed = true;
       Dispatcher metered =
           Quotas.over(
               opened.node().cache(),
@@ -229,6 +234,7 @@ final class Machine {
     if (disks.isPowerCut()) {
       end(Ending.POWER_CUT);
     } else if (components != null) {
+      journaling.afterEvent();
       sim.observe(this);
     }
   }
@@ -285,7 +291,9 @@ final class Machine {
     isUnawareOfPowerCut &= hadCleanShutdown;
     BrokerProcess ended = process;
     ended.end();
+    journaling.countProcess();
     disks = sim.scenario.isOrdinaryDay() ? sim.day.disksAfter(this, ending) : disksAfter(ending);
+    journaling.countVoidings();
     process = null;
     broker = null;
     components = null;

@@ -30,6 +30,9 @@ final class NodeDisks implements Disk {
   /** Rises only while the disks are busy. */
   long completedWrites;
 
+  /** Whether a broker has opened its logs, so that the segments have all that a journal has. */
+  boolean isReplayed;
+
   NodeDisks(Events events) {
     disks = new SimDisk[1 + DATA.size()];
     Arrays.setAll(disks, index -> new SimDisk(events.random.nextLong(), events.clock));

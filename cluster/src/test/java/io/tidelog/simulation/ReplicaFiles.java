@@ -14,7 +14,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.Records;
 
-/** The valid batches in the files of one replica, found without any code of the broker. */
+/**
+ * The valid batches in the files of one replica, found without any code of the broker. They include
+ * those that only the journal has, until a broker has replayed it.
+ */
 final class ReplicaFiles {
   private static final int HEADER_BYTES = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
 
@@ -91,8 +94,11 @@ final class ReplicaFiles {
         segments.add(directory.resolve(name));
       }
     }
+    JournalOnDisk journal =
+        disks.isReplayed ? null : new JournalOnDisk(disk, directory.getParent());
     for (Path segment : segments) {
-      scan(segment, disk.readFirst(segment, Integer.MAX_VALUE));
+      ByteBuffer bytes = disk.readFirst(segment, Integer.MAX_VALUE);
+      scan(segment, journal == null ? bytes : journal.completed(segment, bytes));
     }
   }
 

@@ -51,6 +51,8 @@ record Scenario(
     TUNED,
     /** A {@link WrongClock}. */
     WRONG_CLOCK,
+    /** {@link Journaling}. */
+    JOURNAL,
     /** {@link Hangs}. */
     HANGS,
     /** The controller ignores what heartbeats report about disks, as Kafka and 0.6 do. */
@@ -294,7 +296,11 @@ record Scenario(
   }
 
   Scenario tuned() {
-    Set<Extra> more = EnumSet.of(Extra.TUNED);
+    return with(Extra.TUNED);
+  }
+
+  Scenario with(Extra extra) {
+    Set<Extra> more = EnumSet.of(extra);
     more.addAll(extras);
     return with(faults, more);
   }
@@ -402,6 +408,9 @@ record Scenario(
     }
     if (has(Extra.DEFAULT_INTERVALS)) {
       values.keySet().removeIf(name -> name.matches("(replica|log|transaction)\\..*\\.ms"));
+    }
+    if (has(Extra.JOURNAL)) {
+      values.putAll(Journaling.settings(seed));
     }
     if (has(Extra.TUNED)) {
       values.putAll(Tuning.settings(seed));

@@ -126,6 +126,7 @@ public final class Seeds {
   /** Adds what the seed draws from another stream, and removes what {@code sim.without} names. */
   private static Scenario filtered(Scenario plain) {
     Scenario all = drawsWrongClock(plain) ? plain.withWrongClock() : plain;
+    all = Journaling.isDrawnBy(all.seed()) ? all.with(Scenario.Extra.JOURNAL) : all;
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     List<String> without = List.of(System.getProperty("sim.without", "").split(",", -1));
     all.faults().stream().filter(fault -> !without.contains(fault.name())).forEach(faults::add);
@@ -226,15 +227,20 @@ public final class Seeds {
   }
 
   private static String optionsOf(Simulation sim) {
-    boolean lacksWrongClock =
-        !sim.scenario.has(Scenario.Extra.WRONG_CLOCK) && drawsWrongClock(sim.scenario);
+    List<String> without = new ArrayList<>();
+    if (!sim.scenario.has(Scenario.Extra.WRONG_CLOCK) && drawsWrongClock(sim.scenario)) {
+      without.add("WRONG_CLOCK");
+    }
+    if (!sim.scenario.has(Scenario.Extra.JOURNAL) && Journaling.isDrawnBy(sim.scenario.seed())) {
+      without.add("JOURNAL");
+    }
     String options =
         (sim.workload instanceof TierWorkload ? " -Dsim.tiered=true" : "")
             + (sim.workload instanceof BackupWorkload ? " -Dsim.backup=true" : "")
             + (IS_ORDINARY ? " -Dsim.ordinary=true" : "")
             + (IS_TUNED ? " -Dsim.tuned=true" : "")
             + (sim.scenario.has(Scenario.Extra.HANGS) ? " -Dsim.hangs=true" : "")
-            + (lacksWrongClock ? " -Dsim.without=WRONG_CLOCK" : "");
+            + (without.isEmpty() ? "" : " -Dsim.without=" + String.join(",", without));
     return options.isEmpty() ? "" : "JAVA_TOOL_OPTIONS='" + options.strip() + "' ";
   }
 }

@@ -141,6 +141,7 @@ final class Simulation {
         oracle.awaitNoFailure();
       }
     } finally {
+      machines.forEach(machine -> machine.journaling.countProcess());
       BrokerLog.release();
     }
   }

@@ -73,7 +73,7 @@ final class Tail {
   /** Compares a replica's files before and after a power cut. */
   void cut(Machine machine, NodeDisks before, NodeDisks after) {
     PartitionLog log = machine.anyLog(partition);
-    long flushedTo = log == null ? 0 : log.recoveryPoint();
+    long flushedTo = log == null ? 0 : Math.max(log.recoveryPoint(), log.syncs().syncedEnd());
     Set<History.Place> kept = placesOn(after, flushedTo);
     placesOn(before, flushedTo).stream()
         .dropWhile(place -> place.offset() < flushedTo || kept.contains(place))
