@@ -131,8 +131,11 @@ final class JournalTail implements JournaledLog {
     return journal.isPresent() && journal.get().hasEntries(topicPartition());
   }
 
-  /** The log's directory is durably gone. */
-  void deleted() {
+  /**
+   * The log's directory is durably gone. Waits until a round that found the log open has listed it,
+   * so that a new log of this name voids that entry.
+   */
+  synchronized void deleted() {
     isDeleted = true;
   }
 
