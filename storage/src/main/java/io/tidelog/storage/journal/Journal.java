@@ -62,6 +62,9 @@ public final class Journal {
   /** More flushes at once would delay the rounds on a volume that limits its operations. */
   private static final int FLUSHES_AT_ONCE = 4;
 
+  /** Barriers fail until these flushes are done, and there are no rounds to delay. */
+  private static final int FLUSHES_AFTER_FAILURE = 32;
+
   private static final long FIRST_RETRY_MS = 1000;
   private static final long MAX_RETRY_MS = 60_000;
 
@@ -104,7 +107,10 @@ public final class Journal {
   private final ReentrantLock queueLock = new ReentrantLock();
 
   /** Held from copying a round until it is synced. Its holder takes no lock of a log. */
-  private final ReentrantLock writeLock = new ReentrantLock();
+  private final ReentrantLock writeLock = new ReentrantLock(/* fair= */ true);
+
+  /** The logs whose barriers wait for {@link #writeLock}, once for each barrier. */
+  private final Queue<TopicPartition> toVoid = new ConcurrentLinkedQueue<>();
 
   @GuardedBy("queueLock")
   private final Gathering gathering = new Gathering(queueLock.newCondition());
@@ -314,34 +320,42 @@ public final class Journal {
    * for no round.
    */
   public void voidEntries(Collection<TopicPartition> partitions) throws IOException {
-    Queue<TopicPartition> left = new ArrayDeque<>();
-    partitions.stream().filter(this::hasEntries).forEach(left::add);
-    if (left.isEmpty()) {
+    List<TopicPartition> listed = partitions.stream().filter(this::hasEntries).toList();
+    if (listed.isEmpty()) {
       return;
     }
+    toVoid.addAll(listed);
     writeLock.lock();
     try {
-      left.removeIf(partition -> !hasEntries(partition));
-      while (!left.isEmpty()) {
-        ByteBuffer round = usableWriter().begin();
-        List<TopicPartition> voided = new ArrayList<>();
-        while (!left.isEmpty() && round.remaining() >= JournalRound.MAX_ENTRY_OVERHEAD_BYTES) {
-          voided.add(left.remove());
-          JournalRound.putVoiding(round, voided.getLast());
-        }
-        writeOrFail(laps.oldest());
-        laps.all().forEach(lap -> voided.forEach(lap.logs::remove));
+      while (listed.stream().anyMatch(this::hasEntries)) {
+        writeVoidings();
       }
     } finally {
+      listed.forEach(toVoid::remove); // Under the lock, or a later round could void new entries.
       writeLock.unlock();
     }
+  }
+
+  /** One round serves all barriers that wait, as after a change of many leaders. */
+  @GuardedBy("writeLock")
+  private void writeVoidings() throws IOException {
+    ByteBuffer round = usableWriter().begin();
+    List<TopicPartition> voided = new ArrayList<>();
+    for (TopicPartition partition : toVoid) {
+      if (hasEntries(partition) && round.remaining() >= JournalRound.MAX_ENTRY_OVERHEAD_BYTES) {
+        JournalRound.putVoiding(round, partition);
+        voided.add(partition);
+      }
+    }
+    writeOrFail(laps.oldest());
+    laps.all().forEach(lap -> voided.forEach(lap.logs::remove));
   }
 
   @GuardedBy("writeLock")
   private JournalWriter usableWriter() throws IOException {
     if (state != State.ON && state != State.ENDING) {
       throw new IOException(
-          "The journal in %s cannot be written, and still has entries of this partition"
+          "The journal in %s has failed, and still has entries of this partition. If this lasts, restart the node"
               .formatted(files.directory()));
     }
     return writer.orElseThrow();
@@ -390,7 +404,8 @@ public final class Journal {
   private void syncSegments() {
     Queue<JournaledLog> left = new ConcurrentLinkedQueue<>();
     laps.previous().ifPresent(lap -> left.addAll(lap.unsynced()));
-    CompletableFuture<?>[] chains = new CompletableFuture<?>[FLUSHES_AT_ONCE];
+    CompletableFuture<?>[] chains =
+        new CompletableFuture<?>[state == State.FAILED ? FLUSHES_AFTER_FAILURE : FLUSHES_AT_ONCE];
     for (int i = 0; i < chains.length; i++) {
       chains[i] = new CompletableFuture<>();
       flushEach(left, Optional.empty(), chains[i]);

@@ -2,6 +2,7 @@ package io.tidelog.storage.journal;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.checkpoint.MalformedFileException;
@@ -176,14 +177,27 @@ public final class JournalReplay {
     requireTopic(folder, place.topicId());
     try (DiskFile file = mode == Mode.WRITE ? disk.open(segment) : disk.openReadOnly(segment)) {
       for (Batches run : joined(entries)) {
-        if (lacks(file, run, mode == Mode.LOOK && restored.contains(place.partition()))) {
+        boolean isLacking =
+            lacks(file, run, mode == Mode.LOOK && restored.contains(place.partition()));
+        if (isLacking) {
           restored.add(place.partition());
         }
         if (mode == Mode.WRITE) {
           segments.add(segment);
-          file.write(run.bytes(), run.position());
+          write(file, run, isLacking);
         }
       }
+    }
+  }
+
+  private static void write(DiskFile file, Batches run, boolean isLacking) throws IOException {
+    try {
+      file.write(run.bytes(), run.position());
+    } catch (DiskFullException full) {
+      if (isLacking) {
+        throw full;
+      }
+      // Btrfs and ZFS allocate on overwrite. The log's first flush writes these bytes again.
     }
   }
 

@@ -132,8 +132,8 @@ final class JournalTail implements JournaledLog {
   }
 
   /**
-   * The log's directory is durably gone. Waits until a round that found the log open has listed it,
-   * so that a new log of this name voids that entry.
+   * The log has left this node. Waits until a round that found the log open has listed it, so that
+   * a new log of this name voids that entry.
    */
   synchronized void deleted() {
     isDeleted = true;
@@ -229,6 +229,9 @@ final class JournalTail implements JournaledLog {
     @Override
     public void acknowledge() {
       advance(from, view);
+      if (log.state().syncedEnd() < view.end()) {
+        syncs.flushSoon(); // A barrier has begun meanwhile, and commits nothing.
+      }
       try {
         syncs.commitJournaled();
       } finally {

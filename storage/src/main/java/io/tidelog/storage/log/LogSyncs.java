@@ -206,7 +206,7 @@ public final class LogSyncs {
     }
   }
 
-  /** The log's directory is durably gone, so the journal need not keep its records. */
+  /** The log has left this node, so the journal need not keep its records. */
   public void deleted() {
     journal.deleted();
   }

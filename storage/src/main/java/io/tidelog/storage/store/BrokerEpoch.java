@@ -37,14 +37,17 @@ public final class BrokerEpoch {
     }
     boolean isWhole =
         !health.hasOfflineDirectory()
-            && logs.stream()
-                .noneMatch(log -> log.isClosed() || !LogHealing.of(log).ranges().isEmpty());
+            && logs.stream().noneMatch(log -> log.isClosed() || hasLost(LogHealing.of(log)));
     previous = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
     if (!isWhole) {
       for (DataDirectory directory : directories) {
         directory.markFsyncEpoch(-1);
       }
     }
+  }
+
+  private static boolean hasLost(LogHealing log) {
+    return !log.ranges().isEmpty() || log.isEndUnknown();
   }
 
   /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
@@ -70,7 +73,7 @@ public final class BrokerEpoch {
   /**
    * The broker epoch to register with, by which the controller knows that the replicas have all the
    * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
-   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1.
+   * mode, unless recovery found a corrupt or missing range or an unknown end. Otherwise it is -1.
    */
   public long previous() {
     return previous;

@@ -64,7 +64,6 @@ final class Removal {
       List<PartitionLog> here = deleted.stream().filter(directory::holds).toList();
       if (!here.isEmpty()) {
         around.disk().syncDirectory(directory.path());
-        here.forEach(log -> log.syncs().deleted());
         if (!areNamesWhole) {
           directory.forgetRemoved();
         } else if (here.stream().anyMatch(log -> log.logStart().toSave() > 0)) {
@@ -97,7 +96,7 @@ final class Removal {
     try {
       stray.handle().betweenFlushes(stray.handle()::leaveJournal);
     } catch (IOException | LogClosedException _) {
-      stray.syncs().deleted(); // Its files are kept as they are.
+      // Its files are kept as they are.
     }
   }
 
@@ -105,6 +104,7 @@ final class Removal {
     served.remove(log.topicPartition());
     log.markChanged();
     log.discard();
+    log.syncs().deleted();
     directories.forEach(directory -> directory.expectNoMore(log));
   }
 
