@@ -12,6 +12,7 @@
   <name>Tidelog schemas</name>
   <description>Avro, Protobuf and JSON Schema: decoding, encoding, and the rules of a schema registry</description>
   <dependencies>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId></dependency>

@@ -1,21 +1,16 @@
 package io.tidelog.config;
 
+import io.tidelog.disk.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 
-/**
- * Reads a {@code server.properties} in the encodings that editors write: UTF-8 with or without a
- * byte order mark, UTF-16 with one, and Latin-1.
- */
+/** Reads a {@code server.properties}, and the password files that settings name. */
 public final class SettingsFile {
   private static final int MAX_BYTES = 4 << 20;
   private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -28,7 +23,7 @@ public final class SettingsFile {
   /**
    * The settings in a file, by name.
    *
-   * @throws IllegalArgumentException if it is not a properties file in one of these encodings
+   * @throws IllegalArgumentException if it is not a properties file
    */
   public static Map<String, String> read(Path file) throws IOException {
     return parse(file).values();
@@ -56,30 +51,21 @@ public final class SettingsFile {
     return Files.isRegularFile(file) && Files.isReadable(file);
   }
 
-  /** The contents of a file that holds one password, in the same encodings. */
+  /** The contents of a file that holds one password. */
   static String readPassword(Path file) throws IOException {
-    try {
-      return text(file).trim();
-    } catch (IllegalArgumentException e) {
-      throw new IOException(file + " is not a password file: " + e.getMessage(), e);
+    try (InputStream in = Files.newInputStream(file)) {
+      return TextFile.read(in, MAX_BYTES).trim();
+    } catch (TextFile.InvalidTextException e) {
+      throw new IOException(file + " is not a password file: it " + e.getMessage(), e);
     }
   }
 
   private static String text(Path file) throws IOException {
-    byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
+      return TextFile.readProperties(in, MAX_BYTES);
+    } catch (TextFile.InvalidTextException e) {
+      throw new IllegalArgumentException("it " + e.getMessage(), e);
     }
-    if (bytes.length > MAX_BYTES) {
-      throw new IllegalArgumentException("it is larger than 4 MiB");
-    }
-    String text = decode(bytes);
-    if (text.indexOf('\0') >= 0) {
-      // UTF-16 without a mark would otherwise parse as names that nothing recognizes.
-      throw new IllegalArgumentException("it contains NUL characters; save it as UTF-8");
-    }
-    // Concatenated files have marks in the middle too.
-    return text.replace(BYTE_ORDER_MARK, "");
   }
 
   private static boolean isComment(String line) {
@@ -142,35 +128,5 @@ public final class SettingsFile {
    */
   public static String withoutMark(String name) {
     return name.replace(BYTE_ORDER_MARK, "").replace(MISREAD_MARK, "");
-  }
-
-  private static String decode(byte[] bytes) {
-    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    if (mark == 0xFEFF || mark == 0xFFFE) {
-      try {
-        return StandardCharsets.UTF_16.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      } catch (CharacterCodingException e) {
-        throw new IllegalArgumentException("it is not valid UTF-16; save it as UTF-8", e);
-      }
-    }
-    // Line by line, so that a Latin-1 comment does not change a UTF-8 path on another line.
-    StringBuilder text = new StringBuilder(bytes.length);
-    int start = 0;
-    for (int end = 1; end <= bytes.length; end++) {
-      if (end == bytes.length || bytes[end - 1] == '\n' || bytes[end - 1] == '\r') {
-        text.append(decodeLine(bytes, start, end - start));
-        start = end;
-      }
-    }
-    return text.toString();
-  }
-
-  private static CharSequence decodeLine(byte[] bytes, int start, int length) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, start, length));
-    } catch (CharacterCodingException notUtf8) {
-      return new String(bytes, start, length, StandardCharsets.ISO_8859_1)
-          .replace(MISREAD_MARK, "");
-    }
   }
 }

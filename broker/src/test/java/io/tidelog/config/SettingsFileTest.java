@@ -38,13 +38,7 @@ class SettingsFileTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "UTF-8, false",
-    "UTF-8, true",
-    "UTF-16LE, true",
-    "UTF-16BE, true",
-    "ISO-8859-1, false"
-  })
+  @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true"})
   void every_supported_encoding_gives_the_same_settings(Charset charset, boolean hasMark)
       throws IOException {
     assertThat(SettingsFile.read(write((hasMark ? "\uFEFF" : "") + TEXT, charset)))
@@ -55,6 +49,19 @@ class SettingsFileTest {
   void a_latin1_comment_does_not_change_a_utf8_path() throws IOException {
     write("# café\n", ISO_8859_1);
     assertThat(SettingsFile.read(write(TEXT, UTF_8))).isEqualTo(SETTINGS);
+  }
+
+  @Test
+  void a_latin1_value_is_rejected_with_its_line() throws IOException {
+    Path file = write(TEXT, ISO_8859_1);
+    assertThatThrownBy(() -> SettingsFile.read(file))
+        .hasMessage("it is not UTF-8 text in line 3; save it as UTF-8");
+  }
+
+  @Test
+  void a_continued_value_that_looks_like_a_comment_must_be_utf8() throws IOException {
+    Path file = write("password=a\\\r\n  #é\r\n", ISO_8859_1);
+    assertThatThrownBy(() -> SettingsFile.read(file)).hasMessageContaining("in line 2");
   }
 
   @Test

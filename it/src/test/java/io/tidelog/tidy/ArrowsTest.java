@@ -31,10 +31,10 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("storage.text", "storage.pace", "security.certificate"),
+          Set.of("disk", "storage.text", "storage.pace", "security.certificate"),
           Set.of("schemas.format", "schemas.source"),
           Set.of("schemas", "registry.store"),
-          Set.of("disk", "record", "storage.limit", "embedded.bridge", "testkit.fuzz"),
+          Set.of("record", "storage.limit", "embedded.bridge", "testkit.fuzz"),
           Set.of("record.compress", "storage.ids", "storage.runtime"),
           Set.of("storage.checkpoint", "storage.config"),
           Set.of("storage.scan", "storage.journal"),

@@ -1,6 +1,7 @@
 package io.tidelog.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.disk.TextFile;
 import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registered;
@@ -76,13 +77,9 @@ public final class SchemaFile {
 
   private static String text(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(Schema.MAX_CHARS + 1);
-      if (bytes.length > Schema.MAX_CHARS) {
-        throw new IOException("it has more than " + Schema.MAX_CHARS + " bytes");
-      }
-      boolean isUtf16 = bytes.length > 1 && (bytes[0] == (byte) 0xff || bytes[0] == (byte) 0xfe);
-      String text = new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-      return text.startsWith("\ufeff") ? text.substring(1) : text;
+      return TextFile.read(in, Schema.MAX_CHARS);
+    } catch (TextFile.InvalidTextException e) {
+      throw new IOException(file.getFileName() + " " + e.getMessage(), e);
     }
   }
 

@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.schemas.Schemas}, then {@link io.tidelog.schemas.Filter}.
  *
- * <p>Uses: schemas.format, schemas.source.
+ * <p>Uses: disk, schemas.format, schemas.source.
  *
  * <p>Threads: the caller's, which waits for a source when it meets a new schema id. All public
  * classes are thread-safe.

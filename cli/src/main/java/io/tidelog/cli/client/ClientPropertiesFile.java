@@ -1,14 +1,10 @@
 package io.tidelog.cli.client;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16;
-
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.cli.terminal.Payload;
+import io.tidelog.disk.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -52,12 +48,10 @@ public final class ClientPropertiesFile {
         };
     String text;
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      if (bytes.length > MAX_BYTES) {
-        throw CommandException.usage(name + " is larger than the limit of 4 MiB");
-      }
-      text = decode(bytes);
+      text = TextFile.readProperties(in, MAX_BYTES);
       properties.load(new StringReader(text));
+    } catch (TextFile.InvalidTextException e) {
+      throw CommandException.usage(name + " " + e.getMessage());
     } catch (NoSuchFileException e) {
       throw CommandException.unreachable(name + " does not exist");
     } catch (AccessDeniedException e) {
@@ -71,15 +65,5 @@ public final class ClientPropertiesFile {
     Set<String> unnamed = new HashSet<>(configs.keySet());
     ASSIGNED.matcher(text).results().forEach(line -> unnamed.remove(line.group(1)));
     return new ClientConfigs(file.toString(), configs, unnamed, repeated);
-  }
-
-  /** UTF-16 after its byte order mark, else UTF-8, else ISO 8859-1 as in Kafka's tools. */
-  private static String decode(byte[] bytes) {
-    if (bytes.length >= 2 && (bytes[0] & 0xfe) == 0xfe && (bytes[0] ^ bytes[1]) == 1) {
-      return new String(bytes, UTF_16);
-    }
-    String text =
-        Payload.text(ByteBuffer.wrap(bytes)).orElseGet(() -> new String(bytes, ISO_8859_1));
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
   }
 }

@@ -1,14 +1,13 @@
 package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.cli.terminal.Payload;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.disk.TextFile;
 import java.io.BufferedInputStream;
 import java.io.Console;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -67,14 +66,11 @@ final class PasswordOptions {
 
   /** The line ending and the byte order mark that an editor adds are not part of the password. */
   private static String read(String source, InputStream in) throws IOException {
-    byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-    if (bytes.length > MAX_BYTES) {
-      throw CommandException.usage(source + " has more than 4096 bytes, expected one password");
+    try {
+      return checked(source, TextFile.read(in, MAX_BYTES).replaceFirst("[\r\n]+\\z", ""));
+    } catch (TextFile.InvalidTextException e) {
+      throw CommandException.usage(source + " " + e.getMessage());
     }
-    String text =
-        Payload.text(ByteBuffer.wrap(bytes))
-            .orElseThrow(() -> CommandException.usage(source + " is not UTF-8 text"));
-    return checked(source, text.replaceFirst("^\uFEFF", "").replaceFirst("[\r\n]+\\z", ""));
   }
 
   private static String checked(String source, String password) {

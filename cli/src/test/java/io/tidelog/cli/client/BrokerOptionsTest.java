@@ -1,7 +1,9 @@
 package io.tidelog.cli.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
@@ -11,6 +13,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.KafkaException;
@@ -42,6 +45,18 @@ class BrokerOptionsTest {
     assertThat(options(both, "--command-config", file).bootstrap()).isEqualTo("file:1");
     assertThat(options(both, "--command-config", file, "--bootstrap-server", "flag:1").bootstrap())
         .isEqualTo("flag:1");
+  }
+
+  @Test
+  void a_latin1_comment_leaves_a_utf8_password_alone_and_a_latin1_password_is_rejected()
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("client"), "# café\n", ISO_8859_1);
+    Files.writeString(file, "ssl.key.password=Jörg\n", StandardOpenOption.APPEND);
+    assertThat(ClientPropertiesFile.read(file).values()).containsEntry("ssl.key.password", "Jörg");
+
+    Files.writeString(file, "# café\nssl.key.password=Jörg\n", ISO_8859_1);
+    assertThatThrownBy(() -> ClientPropertiesFile.read(file))
+        .hasMessageEndingWith(file + " is not UTF-8 text in line 2; save it as UTF-8");
   }
 
   @Test
