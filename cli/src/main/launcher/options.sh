@@ -141,6 +141,13 @@ start_java() {
         '-XX:CompileCommand=CompileThresholdScaling,java.util.zip.CRC32C::*,0.005'
         '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02' "${options[@]}")
       ;;
+    # Every record soon is garbage. G1 would triple the memory, and full inlining takes a second to compile.
+    produce)
+      options=(-XX:FreqInlineSize=60 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6 "${options[@]}")
+      if [ -n "$has_small_young" ] && [ -z "${JAVA_TOOL_OPTIONS:-}${JDK_JAVA_OPTIONS:-}${TIDELOG_JAVA_OPTS:-}${_JAVA_OPTIONS:-}" ]; then
+        options+=(-XX:-UseG1GC -XX:+UseSerialGC -Xms96m -Xmn48m)
+      fi
+      ;;
     # A check is over in a second or so: less inlining gets it compiled code sooner.
     verify) archive=$verify_archive options+=(-XX:FreqInlineSize=60) ;;
   esac

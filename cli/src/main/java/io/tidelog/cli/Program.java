@@ -129,7 +129,7 @@ final class Program {
     commands.put(
         "console", () -> new ConsoleCommand(new NioDisk(), InstantSource.system(), streams, stop));
     commands.put("topics", () -> TopicsCommand.family(InstantSource.system(), streams));
-    commands.put("produce", () -> new ProduceCommand(InstantSource.system(), streams));
+    commands.put("produce", () -> new ProduceCommand(InstantSource.system(), streams, stop));
     commands.put("consume", () -> new ConsumeCommand(InstantSource.system(), streams, stop));
     commands.put("groups", () -> GroupsCommand.family(InstantSource.system(), streams));
     commands.put("clients", () -> new ClientsCommand(streams));

@@ -190,7 +190,7 @@ class EveryCommandEndsTest {
     // Each record takes a request, and the last one waits for more than twice the timeout.
     Files.writeString(directory.resolve("large"), ("x".repeat(20_000) + "\n").repeat(10));
     String slow =
-        "produce orders DIR/large --acks 1 --client max.in.flight.requests.per.connection=1";
+        "produce orders DIR/large --acks 1 --client batch.size=16384 --client max.in.flight.requests.per.connection=1";
 
     Map<String, CommandRun> runs =
         runAll(

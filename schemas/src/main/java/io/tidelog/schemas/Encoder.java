@@ -2,9 +2,11 @@ package io.tidelog.schemas;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tidelog.schemas.format.SchemaException;
 import java.util.Arrays;
+import java.util.Set;
 
 /** Turns JSON into the bytes of a key or a value. It accepts the JSON that decoding produces. */
 public interface Encoder {
@@ -30,6 +32,11 @@ public interface Encoder {
   /** The encoder of the Protobuf message that a record had, unless the user has chosen one. */
   default Encoder of(String message) throws SchemaException {
     return this;
+  }
+
+  /** The kinds of JSON that a top-level field accepts; empty if that is not known. */
+  default Set<JsonNodeType> formsOf(String field) throws SchemaException {
+    return Set.of();
   }
 
   /** Whether a JSON array is one value. */

@@ -1,5 +1,6 @@
 package io.tidelog.schemas;
 
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import io.tidelog.schemas.format.JsonValue;
 import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.format.SchemaException;
@@ -7,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Set;
 
 /** Encodes with an Avro, Protobuf or JSON schema. */
 public final class SchemaEncoder implements Encoder {
@@ -15,7 +17,7 @@ public final class SchemaEncoder implements Encoder {
   private final boolean takesArrays;
   private final Schema schema;
   private final Integer id;
-  private final boolean isNamed;
+  private final String message;
 
   /**
    * @param id null for no prefix
@@ -27,7 +29,7 @@ public final class SchemaEncoder implements Encoder {
     this.takesArrays = schema.isArray();
     this.schema = schema;
     this.id = id;
-    this.isNamed = message != null;
+    this.message = message;
   }
 
   public Schema.Type type() {
@@ -46,9 +48,14 @@ public final class SchemaEncoder implements Encoder {
 
   @Override
   public Encoder of(String message) throws SchemaException {
-    return message == null || isNamed || schema.type() != Schema.Type.PROTOBUF
+    return message == null || this.message != null || schema.type() != Schema.Type.PROTOBUF
         ? this
         : new SchemaEncoder(schema, id, message);
+  }
+
+  @Override
+  public Set<JsonNodeType> formsOf(String field) throws SchemaException {
+    return schema.formsOf(field, message);
   }
 
   @Override

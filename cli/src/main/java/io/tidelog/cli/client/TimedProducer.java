@@ -138,6 +138,16 @@ public final class TimedProducer<T> implements AutoCloseable {
     producer.flush();
   }
 
+  /** Needs a transactional id. */
+  public void beginTransaction() {
+    producer.initTransactions();
+    producer.beginTransaction();
+  }
+
+  public void commitTransaction() {
+    producer.commitTransaction();
+  }
+
   /** The partition count. The broker may create the topic. */
   public int partitionCount(String topic) {
     TimeoutException expired = expiry;
@@ -150,7 +160,12 @@ public final class TimedProducer<T> implements AutoCloseable {
   /** Fails the records that are still pending. */
   @Override
   public void close() {
+    close(Duration.ZERO);
+  }
+
+  /** Waits at most so long to send the pending records and to abort a transaction. Thread-safe. */
+  public void close(Duration wait) {
     closed.countDown();
-    producer.close(Duration.ZERO);
+    producer.close(wait);
   }
 }

@@ -1,9 +1,11 @@
 package io.tidelog.cli.records;
 
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import io.tidelog.schemas.Encoder;
 import io.tidelog.schemas.Schemas;
 import io.tidelog.schemas.format.SchemaException;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Encodes keys and values with their schemas or number formats. A null, and a key or value with
@@ -18,6 +20,15 @@ record Encoding(Map<Side, Encoder> encoders) {
   boolean replaces(String header) {
     return encoders.keySet().stream()
         .anyMatch(side -> header.equals(side.of(Schemas.KEY_HEADER, Schemas.VALUE_HEADER)));
+  }
+
+  /** The kinds of JSON that a field of the value may have; empty if that is not known. */
+  Set<JsonNodeType> formsOf(String field) throws InvalidLineException {
+    try {
+      return has(Side.VALUE) ? encoders.get(Side.VALUE).formsOf(field) : Set.of();
+    } catch (SchemaException mismatch) {
+      throw mismatch(Side.VALUE, mismatch);
+    }
   }
 
   boolean takesArrays() {

@@ -7,16 +7,15 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import io.tidelog.cli.terminal.JsonLine;
-import io.tidelog.schemas.format.Times;
+import io.tidelog.schemas.TypedTime;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.header.Header;
@@ -59,6 +58,9 @@ final class JsonFormat {
   private static final class Field {
     byte[] bytes;
 
+    /** Whether the object has it, be it as null. */
+    boolean isGiven;
+
     /** What a schema encodes, if that is not {@link #bytes}. */
     String json;
 
@@ -70,7 +72,6 @@ final class JsonFormat {
   }
 
   private static final class Pair {
-    final Set<String> given = new HashSet<>();
     final Field key = new Field();
     final Field value = new Field();
 
@@ -113,6 +114,41 @@ final class JsonFormat {
       byte[] value = isNull ? null : onOneLine(text).getBytes(UTF_8);
       return new Input(null, rules.encoding().ofJson(Side.VALUE, value), List.of(), null, null);
     }
+  }
+
+  /**
+   * A field of a JSON value: a string without its quotes, null, or another value as it is written.
+   *
+   * @param path such as {@code customer.id} or {@code items[0].sku}
+   */
+  static String field(String text, String path) throws IOException, InvalidLineException {
+    try (JsonParser parser = JSON.createParser(text)) {
+      parser.nextToken();
+      if (!find(parser, "", path)) {
+        throw new InvalidLineException("has no field " + path);
+      } else if (parser.currentToken() == JsonToken.VALUE_NULL) {
+        return null;
+      }
+      return parser.currentToken().isScalarValue()
+          ? requireUnicode(path, parser.getText())
+          : source(text, parser);
+    }
+  }
+
+  /** Moves to the value with this path. Comparing whole paths also finds a name that has dots. */
+  private static boolean find(JsonParser parser, String at, String path) throws IOException {
+    JsonToken token = parser.currentToken();
+    for (int index = 0; token.isStructStart() && !parser.nextValue().isStructEnd(); index++) {
+      String inner =
+          token == JsonToken.START_ARRAY
+              ? at + "[" + index + "]"
+              : at.isEmpty() ? parser.currentName() : at + "." + parser.currentName();
+      if (inner.equals(path) || (path.startsWith(inner) && find(parser, inner, path))) {
+        return true;
+      }
+      parser.skipChildren();
+    }
+    return false;
   }
 
   private static boolean hasField(String text, String name) throws IOException {
@@ -169,7 +205,7 @@ final class JsonFormat {
     if (skipped != null) {
       rules.leftOut().accept(skipped);
       return null;
-    } else if (!pair.given.contains("value") && pair.value.json == null) {
+    } else if (!pair.value.isGiven && pair.value.json == null) {
       throw new InvalidLineException("has no value; write \"value\":null for a tombstone");
     } else if (headerCount != null && headerCount != headers.size()) {
       throw incomplete("has only %d of its %d headers".formatted(headers.size(), headerCount));
@@ -179,7 +215,9 @@ final class JsonFormat {
     return new Input(
         encoded(Side.KEY, pair),
         encoded(Side.VALUE, pair),
-        headers.stream().filter(header -> !rules.encoding().replaces(header.key())).toList(),
+        headers.isEmpty()
+            ? headers
+            : headers.stream().filter(header -> !rules.encoding().replaces(header.key())).toList(),
         partition == null ? null : Integer.valueOf(partition.intValue()),
         // Records of message format 0 have timestamp -1, which a producer cannot send.
         timestamp == null || timestamp < 0 ? null : timestamp);
@@ -213,9 +251,16 @@ final class JsonFormat {
 
   private byte[] encoded(Side side, Pair pair) throws InvalidLineException {
     Field field = side.of(pair.key, pair.value);
-    if (field.json != null && rules.encoding().has(side)) {
+    boolean isUnusedColumn =
+        field.isDecoded
+            && field.isGiven
+            && field.json.equals("null")
+            && (field.bytes == null || !rules.encoding().has(side));
+    if (isUnusedColumn) {
+      return field.bytes;
+    } else if (field.json != null && rules.encoding().has(side)) {
       return rules.encoding().ofJson(side, field.json.getBytes(UTF_8), field.message);
-    } else if (field.json != null && !pair.given.contains(side.word())) {
+    } else if (field.json != null && !field.isGiven) {
       throw new InvalidLineException(
           "has only %sDecoded, which needs %s".formatted(side.word(), side.option("encode")));
     } else if (field.isDecoded && !rules.isRaw()) {
@@ -237,7 +282,7 @@ final class JsonFormat {
       return number(field, -1, Long.MAX_VALUE, expected);
     }
     try {
-      long timestamp = Times.instant(parser.getText(), null).toEpochMilli();
+      long timestamp = TypedTime.parse(parser.getText(), ZoneId.systemDefault()).toEpochMilli();
       if (timestamp >= 0) {
         return timestamp;
       }
@@ -265,17 +310,21 @@ final class JsonFormat {
   }
 
   private void read(String field, Pair pair) throws IOException, InvalidLineException {
-    String name = field.replace("Base64", "");
-    if (!pair.given.add(name)) {
+    boolean isBase64 = field.endsWith("Base64");
+    Field target = pair.named(field);
+    target.isGiven = true;
+    // A table gives every row all columns, with null in the unused ones.
+    if (parser.currentToken() == JsonToken.VALUE_NULL) {
+      return;
+    } else if (target.bytes != null) {
       throw new InvalidLineException(
-          "has both %s and %sBase64, expected one".formatted(name, name));
+          "has both %1$s and %1$sBase64, expected one".formatted(field.replace("Base64", "")));
     }
-    Field target = pair.named(name);
-    target.bytes = name.equals(field) ? bytes(field) : base64(field);
+    target.bytes = isBase64 ? base64(field) : bytes(field);
     if (rules.encoding().has(Side.KEY) || rules.encoding().has(Side.VALUE)) {
       // "12" is a string for the schema, while a string that holds an object is that object.
       // One that starts with a zero is encoded data.
-      boolean isString = name.equals(field) && parser.currentToken() == JsonToken.VALUE_STRING;
+      boolean isString = !isBase64 && parser.currentToken() == JsonToken.VALUE_STRING;
       if (isString
           && target.json == null
           && !parser.getText().matches("(?s)(\\x00|\\s*[{\\[]).*")) {
@@ -352,11 +401,18 @@ final class JsonFormat {
   }
 
   private byte[] toBytes(String field, String value) throws InvalidLineException {
-    if (value.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-      throw new InvalidLineException(
-          "has an unpaired surrogate in %s, which UTF-8 cannot encode".formatted(field));
+    return requireUnicode(field, value).getBytes(charset);
+  }
+
+  private static String requireUnicode(String field, String value) throws InvalidLineException {
+    for (int i = 0; i < value.length(); i++) {
+      if (Character.isSurrogate(value.charAt(i))
+          && Character.isBmpCodePoint(value.codePointAt(i++))) {
+        throw new InvalidLineException(
+            "has an unpaired surrogate in %s, which UTF-8 cannot encode".formatted(field));
+      }
     }
-    return value.getBytes(charset);
+    return value;
   }
 
   private byte[] base64(String field) throws IOException, InvalidLineException {

@@ -11,7 +11,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 
 /** Reads a record from each JSON value. */
 final class JsonInput implements RecordInput {
@@ -19,6 +18,7 @@ final class JsonInput implements RecordInput {
   private final JsonValues values;
   private final boolean isValueOnly;
   private final JsonFormat.Rules rules;
+  private final KeyAndTime keyAndTime;
 
   /**
    * Starts reading.
@@ -26,7 +26,13 @@ final class JsonInput implements RecordInput {
    * @param text the encoding; null for UTF-8
    * @param isValueOnly whether a JSON value is the record's value, and not its description
    */
-  JsonInput(String name, InputStream in, Charset text, boolean isValueOnly, JsonFormat.Rules rules)
+  JsonInput(
+      String name,
+      InputStream in,
+      Charset text,
+      boolean isValueOnly,
+      JsonFormat.Rules rules,
+      KeyAndTime keyAndTime)
       throws IOException {
     this.name = name;
     this.values =
@@ -34,11 +40,12 @@ final class JsonInput implements RecordInput {
             TextInput.decoded(in, text), !isValueOnly || !rules.encoding().takesArrays());
     this.isValueOnly = isValueOnly;
     this.rules = rules;
+    this.keyAndTime = keyAndTime;
   }
 
   @Override
-  public String place() {
-    return name + " line " + values.startLine();
+  public Place place() {
+    return new Place(name, values.startLine());
   }
 
   @Override
@@ -56,7 +63,7 @@ final class JsonInput implements RecordInput {
     } catch (JsonProcessingException invalid) {
       throw located(syntaxError(invalid));
     } catch (InvalidLineException invalid) {
-      throw located(invalid.at(place()));
+      throw located(invalid.at(place().toString()));
     }
   }
 
@@ -67,18 +74,22 @@ final class JsonInput implements RecordInput {
   }
 
   private Input parse(byte[] json) throws IOException, InvalidLineException {
-    Optional<String> utf8 = Payload.text(ByteBuffer.wrap(json));
-    String text = utf8.orElseGet(() -> new String(json, ISO_8859_1));
+    String text = new String(json, StandardCharsets.UTF_8);
+    boolean isUtf8 = text.indexOf(0xfffd) < 0 || Payload.text(ByteBuffer.wrap(json)).isPresent();
+    text = isUtf8 ? text : new String(json, ISO_8859_1);
     // kcat copies binary data into its strings, so there each character stands for a byte.
-    if (utf8.isEmpty() && (isValueOnly || !JsonFormat.isOfKcat(text))) {
+    if (!isUtf8 && (isValueOnly || !JsonFormat.isOfKcat(text))) {
       throw TextInput.notUtf8();
     } else if (text.indexOf(0) >= 0) {
       throw InvalidLineException.ofWholeInput(
           "has zero bytes (if it is UTF-16, add --encoding UTF-16LE or UTF-16BE)");
     }
-    return isValueOnly
-        ? JsonFormat.parseValue(text, rules)
-        : JsonFormat.parse(text, utf8.isEmpty() ? ISO_8859_1 : StandardCharsets.UTF_8, rules);
+    if (!isValueOnly) {
+      return JsonFormat.parse(text, isUtf8 ? StandardCharsets.UTF_8 : ISO_8859_1, rules);
+    }
+    String value = text;
+    return keyAndTime.applyTo(
+        JsonFormat.parseValue(value, rules), path -> JsonFormat.field(value, path));
   }
 
   private InvalidLineException syntaxError(JsonProcessingException invalid) {

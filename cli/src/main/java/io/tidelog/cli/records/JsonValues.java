@@ -82,7 +82,9 @@ final class JsonValues {
   /** Reads the rest of a value whose opening brackets were already taken. */
   private byte[] read(String opened) throws IOException, InvalidLineException {
     value.reset();
-    opened.chars().forEach(value::write);
+    for (int i = 0; i < opened.length(); i++) {
+      value.write(opened.charAt(i));
+    }
     unsaved = at;
     int depth = opened.length();
     int last = '[';
@@ -113,7 +115,7 @@ final class JsonValues {
 
   /** Returns whether the string ends in its line. */
   private boolean takeString() throws IOException, InvalidLineException {
-    for (int next = take(); next >= 0 && next != '\n'; next = take()) {
+    for (int next = takeSpecial(); next >= 0 && next != '\n'; next = takeSpecial()) {
       if (next == '"') {
         return true;
       } else if (next == '\\') {
@@ -121,6 +123,17 @@ final class JsonValues {
       }
     }
     return false;
+  }
+
+  /** Passes over the buffered bytes that cannot end a string, and takes the next one. */
+  private int takeSpecial() throws IOException, InvalidLineException {
+    int stop = at;
+    while (stop < end && buffer[stop] != '"' && buffer[stop] != '\\' && buffer[stop] != '\n') {
+      stop++;
+    }
+    column += stop - at;
+    at = stop;
+    return take();
   }
 
   private int skipSpace() throws IOException, InvalidLineException {

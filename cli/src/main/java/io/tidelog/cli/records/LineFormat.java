@@ -30,6 +30,11 @@ final class LineFormat {
     return new LineFormat(separator, utf8(nullText));
   }
 
+  /** Null for the value alone. */
+  byte[] separator() {
+    return separator;
+  }
+
   /** The record on a line. */
   Input parse(byte[] line) throws InvalidLineException {
     if (separator == null) {
@@ -63,7 +68,8 @@ final class LineFormat {
 
   private static int indexOf(byte[] line, byte[] wanted) {
     for (int i = 0; i <= line.length - wanted.length; i++) {
-      if (Arrays.equals(line, i, i + wanted.length, wanted, 0, wanted.length)) {
+      if (line[i] == wanted[0]
+          && Arrays.equals(line, i, i + wanted.length, wanted, 0, wanted.length)) {
         return i;
       }
     }

@@ -27,6 +27,7 @@ final class LineInput implements RecordInput {
   private final Encoding encoding;
   private final Consumer<String> warnings;
   private final Set<String> advised = new HashSet<>();
+  private final MisreadLines misread;
   private Lines lines;
   private boolean hasContent;
 
@@ -52,14 +53,15 @@ final class LineInput implements RecordInput {
             rules.text() == null ? in : TextInput.decoded(in, rules.text()),
             ProduceCommand.MAX_LINE_BYTES);
     this.format = format;
+    this.misread = new MisreadLines(name, format.separator());
     this.rules = rules;
     this.encoding = encoding;
     this.warnings = warnings;
   }
 
   @Override
-  public String place() {
-    return name + " line " + lines.number();
+  public Place place() {
+    return new Place(name, lines.number());
   }
 
   @Override
@@ -71,6 +73,10 @@ final class LineInput implements RecordInput {
       }
       try {
         Input record = format.parse(line);
+        if (!rules.isRaw() && MisreadLines.isPartOfJson(record.key())) {
+          throw InvalidLineException.ofWholeInput(
+              "is JSON that the key separator would split (--key-field takes the key from a field, and --raw splits the lines as they are)");
+        }
         if (line.length == 0 && record.value() != null) {
           warn("is empty", "It is sent as an empty record; add --skip-empty to leave it out.");
         }
@@ -82,7 +88,7 @@ final class LineInput implements RecordInput {
             null);
       } catch (InvalidLineException invalid) {
         if (!isBlank) {
-          throw invalid.at(place());
+          throw invalid.at(place().toString());
         }
       }
     }
@@ -125,6 +131,7 @@ final class LineInput implements RecordInput {
       inspectJson(
           new String(line, 0, Math.min(line.length, MAX_INSPECTED_BYTES), ISO_8859_1), line);
     }
+    inspectCsv(line);
     if (rules.text() != null) {
       return;
     }
@@ -154,6 +161,20 @@ final class LineInput implements RecordInput {
           "looks like " + unmarked.get(), "--encoding " + unmarked.get() + " converts it");
     } else if (isOnlyLineWithBreaks(line)) {
       throw misread("has CR line endings", "--text splits it at them");
+    }
+  }
+
+  private void inspectCsv(byte[] line) throws InvalidLineException {
+    boolean showsHeader = misread.showsHeader(lines.number(), line);
+    Optional<String> broken = misread.brokenQuotes(line, encoding.has(Side.KEY));
+    if (broken.isPresent()) {
+      throw misread(
+          "line " + lines.number() + " " + broken.get(),
+          "--csv reads CSV, --key-field names the column of the keys");
+    } else if (showsHeader) {
+      warnings.accept(
+          "warning: %s starts like the header of a CSV file. That line is sent as a record too; add --csv to send each row as JSON."
+              .formatted(name));
     }
   }
 

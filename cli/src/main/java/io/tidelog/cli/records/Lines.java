@@ -3,6 +3,7 @@ package io.tidelog.cli.records;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
 
 /**
  * Reads lines as bytes: what stands before each line feed, whatever it is; a carriage return stays.
@@ -36,8 +37,13 @@ final class Lines {
       if (line.size() + (stop - at) > maxLineBytes) {
         throw new TooLongException(number + 1, maxLineBytes);
       }
-      line.write(buffer, at, stop - at);
+      int start = at;
       at = stop + 1;
+      if (stop < end && line.size() == 0) {
+        number++;
+        return Arrays.copyOfRange(buffer, start, stop);
+      }
+      line.write(buffer, start, stop - start);
       if (stop < end) {
         return counted();
       }

@@ -1,10 +1,13 @@
 package io.tidelog.cli.records;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.Enumeration;
 
 /** What has already arrived on a pipe, so that it can be checked before any of it is sent. */
 final class Lookahead {
@@ -15,17 +18,20 @@ final class Lookahead {
   private static final int STDIO_BUFFER_BYTES = 8 * 1024;
 
   private final InputStream in;
-  private final byte[] arrived;
+
+  /** In chunks, so that the memory of each is free once it is sent. */
+  private final Deque<byte[]> arrived = new ArrayDeque<>();
+
   private boolean isComplete;
 
   /** Waits for the first bytes, while the writer fills the pipe, and once for the end of a line. */
   Lookahead(InputStream in) throws IOException {
     this.in = in;
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    int size = 0;
     byte[] chunk = new byte[CHUNK_BYTES];
     boolean expectsMore = true;
     boolean wasFast = true;
-    while (all.size() < MAX_BYTES) {
+    while (size < MAX_BYTES) {
       boolean isWaiting = !hasMore(in);
       if (isWaiting && !expectsMore) {
         break;
@@ -35,12 +41,12 @@ final class Lookahead {
         isComplete = true;
         break;
       }
-      all.write(chunk, 0, count);
+      arrived.add(Arrays.copyOf(chunk, count));
+      size += count;
       boolean isFast = !isWaiting || count > STDIO_BUFFER_BYTES;
       expectsMore = count == CHUNK_BYTES || (chunk[count - 1] != '\n' && (isFast || wasFast));
       wasFast = isFast;
     }
-    this.arrived = all.toByteArray();
   }
 
   private static boolean hasMore(InputStream in) {
@@ -54,6 +60,7 @@ final class Lookahead {
   /** What has arrived. Reading further throws {@link EndException}, unless the input has ended. */
   InputStream start() {
     return followedBy(
+        new ArrayDeque<>(arrived),
         new InputStream() {
           @Override
           public int read() throws IOException {
@@ -67,13 +74,25 @@ final class Lookahead {
         });
   }
 
-  /** The whole input. */
+  /** The whole input. It can be read once. */
   InputStream all() {
-    return followedBy(in);
+    return followedBy(arrived, in);
   }
 
-  private InputStream followedBy(InputStream rest) {
-    InputStream start = new ByteArrayInputStream(arrived);
+  private InputStream followedBy(Deque<byte[]> chunks, InputStream rest) {
+    InputStream start =
+        new SequenceInputStream(
+            new Enumeration<InputStream>() {
+              @Override
+              public boolean hasMoreElements() {
+                return !chunks.isEmpty();
+              }
+
+              @Override
+              public InputStream nextElement() {
+                return new ByteArrayInputStream(chunks.remove());
+              }
+            });
     return isComplete ? start : new SequenceInputStream(start, rest);
   }
 

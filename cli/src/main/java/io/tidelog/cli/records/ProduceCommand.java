@@ -3,10 +3,10 @@ package io.tidelog.cli.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.cli.client.BrokerOptions;
-import io.tidelog.cli.client.TimedProducer;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Progress;
+import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,18 +16,22 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,7 +41,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "produce",
     description = {
-      "Send each input line as a record.",
+      "Send each input line, JSON value or CSV row as a record.",
       "",
       "The line feed is removed. All other bytes are sent unchanged, unless --text is given. A line may have 16 MiB.",
       "Files are checked before anything is sent.",
@@ -49,17 +53,20 @@ import picocli.CommandLine.Parameters;
       "  echo hello | tidelog produce orders",
       "  echo '2 books' | tidelog produce orders --key order-1",
       "  tidelog produce prices prices.txt --key-separator : --null NULL",
+      "  tidelog produce orders orders.csv --csv --key-field id --transaction",
       "  tidelog produce copy orders.jsonl --format json",
       "  tidelog produce orders order.json --encode --registry http://localhost:8081"
     })
 public final class ProduceCommand implements Callable<Integer> {
   static final int MAX_LINE_BYTES = 16 << 20;
-  private static final long BUFFER_BYTES = 48L << 20;
-  private static final int OVERHEAD_BYTES = 64 * 1024;
   private static final Path STANDARD_INPUT = Path.of("-");
+
+  /** Ctrl-C also ends the writer of a pipe, and that end of the input may arrive first. */
+  private static final long SIGNAL_DELAY_MS = 200;
 
   private final InstantSource clock;
   private final Streams streams;
+  private final StopRequest stop;
 
   /** The input is read twice, and each warning is printed once. */
   private final Set<String> warned = new HashSet<>();
@@ -86,13 +93,32 @@ public final class ProduceCommand implements Callable<Integer> {
       names = "--format",
       paramLabel = "FORMAT",
       description =
-          "value or key-value for lines; json-value for JSON values in any layout; json for objects with key,"
+          "value or key-value for lines; json-value for JSON values in any layout; csv; json for objects with key,"
               + " value, headers, timestamp and partition, as consume, the console and kcat -J write them"
-              + " (default: key-value with --key-separator, json-value with a schema, otherwise value).")
+              + " (default: key-value with --key-separator, json-value with a schema or a field option, otherwise value).")
   private String format;
 
   @Option(names = "--json", description = "The same as --format json.")
   private boolean json;
+
+  @Option(
+      names = "--csv",
+      description =
+          "The same as --format csv: the header names the fields, and each row becomes a JSON object or a value of the schema.")
+  private boolean csv;
+
+  @Option(
+      names = "--csv-separator",
+      paramLabel = "TEXT",
+      description =
+          "What separates CSV cells (default: the comma, semicolon, \\t or | in the header).")
+  private String csvSeparator;
+
+  @Option(
+      names = "--skip-lines",
+      paramLabel = "N",
+      description = "Leave out so many lines above the CSV header.")
+  private int skippedLines;
 
   @Option(
       names = "--text",
@@ -135,9 +161,22 @@ public final class ProduceCommand implements Callable<Integer> {
   private String keySeparator;
 
   @Option(
+      names = "--key-field",
+      paramLabel = "FIELD",
+      description = "Take each key from this CSV column or JSON field, such as customer.id.")
+  private String keyField;
+
+  @Option(
+      names = "--timestamp-field",
+      paramLabel = "FIELD",
+      description =
+          "Take each timestamp from this column or field: milliseconds, a date or a time.")
+  private String timestampField;
+
+  @Option(
       names = "--null",
       paramLabel = "TEXT",
-      description = "Send a key or value that equals this text as null.")
+      description = "Send a key, value or CSV cell that equals this text as null.")
   private String nullText;
 
   @Option(
@@ -161,33 +200,31 @@ public final class ProduceCommand implements Callable<Integer> {
       description = "The acknowledgements to wait for (default: all).")
   private String acks;
 
+  @Option(
+      names = "--transaction",
+      description = "Store all of the input or nothing, in one transaction.")
+  private boolean isTransaction;
+
   @Mixin private EncodingOptions schemas;
   @Mixin private BrokerOptions broker;
 
-  public ProduceCommand(InstantSource clock, Streams streams) {
+  public ProduceCommand(InstantSource clock, Streams streams, StopRequest stop) {
+    this.stop = stop;
     this.clock = clock;
     this.streams = streams;
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     check();
     try (Progress progress =
         files.contains(STANDARD_INPUT)
             ? Progress.ofInput(streams, "records")
             : Progress.of(streams, "records")) {
       warnings = new Warnings("produce", streams, progress);
-      try (Sending sending = new Sending(topic, broker, producer(), warnings)) {
-        encoding = schemas.open(topic, broker, clock);
-        key = encodedKey(sending);
-        for (Path file : files) {
-          if (isRegular(file)) {
-            read(file, sending, in -> rehearse(input(file, in, kind -> {}), sending));
-          }
-        }
-        for (Path file : files) {
-          read(file, sending, in -> send(file, checked(file, in, sending), sending, progress));
-        }
+      ProducerSettings settings = settings();
+      try (Sending sending = new Sending(topic, settings, warnings)) {
+        loadUntilStopped(sending, progress, settings.isLive());
         sending.finish();
       }
       leftOut.forEach((kind, count) -> warnings.print("left out %s: %,d".formatted(kind, count)));
@@ -195,36 +232,110 @@ public final class ProduceCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void check() {
-    if (json && format != null && !format.equals("json")) {
-      throw CommandException.usage("--json cannot be used with --format " + format);
+  /** The input has its own thread, because nothing can interrupt a read from a pipe. */
+  private void loadUntilStopped(Sending sending, Progress progress, boolean isLive)
+      throws InterruptedException {
+    long startMs = clock.millis();
+    CountDownLatch stopped = new CountDownLatch(1);
+    FutureTask<Void> loading = new FutureTask<>(() -> load(sending, progress), null);
+    stop.whenAsked(() -> {
+      stopped.countDown();
+      loading.cancel(false);
+    });
+    Thread.ofPlatform().daemon().name("tidelog-produce-input").start(loading);
+    try {
+      loading.get();
+    } catch (CancellationException _) {
+      throw sending.interrupted();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException failure
+          ? failure
+          : new IllegalStateException(e.getCause());
     }
-    schemas.check();
-    if (format == null && (json || keySeparator != null)) {
-      format = json ? "json" : "key-value";
+    // Nobody interrupts a short command, so it waits less, unless a commit depends on it.
+    long waitMs =
+        isTransaction
+            ? SIGNAL_DELAY_MS
+            : Math.min(SIGNAL_DELAY_MS, (clock.millis() - startMs) / 20);
+    if (stopped.await(isLive ? waitMs : 0, TimeUnit.MILLISECONDS)) {
+      throw sending.interrupted();
+    }
+  }
+
+  private void load(Sending sending, Progress progress) {
+    encoding = schemas.open(topic, broker, clock);
+    key = encodedKey(sending);
+    List<Demands> demands = new ArrayList<>();
+    for (Path file : files) {
+      if (isRegular(file)) {
+        read(file, sending, in -> demands.add(rehearse(input(file, in, _ -> {}))));
+      }
+    }
+    demands.forEach(demand -> demand.requireOf(sending));
+    for (Path file : files) {
+      read(file, sending, in -> send(file, checked(file, in, sending), sending, progress));
+    }
+    sending.flush();
+  }
+
+  private void chooseFormat() {
+    if (json && csv) {
+      throw CommandException.usage("--json cannot be used with --csv");
+    }
+    String flagged = json ? "json" : csv ? "csv" : null;
+    if (flagged != null && format != null && !format.equals(flagged)) {
+      throw CommandException.usage("--" + flagged + " cannot be used with --format " + format);
+    }
+    boolean readsFields = keyField != null || timestampField != null;
+    if (format == null && (flagged != null || keySeparator != null)) {
+      format = flagged != null ? flagged : "key-value";
     } else if (format == null) {
-      format = schemas.has(Side.VALUE) && nullText == null ? "json-value" : "value";
+      format =
+          readsFields || (schemas.has(Side.VALUE) && nullText == null) ? "json-value" : "value";
     }
-    if (!List.of("value", "key-value", "json-value", "json").contains(format)) {
+    csv = format.equals("csv");
+    if (!List.of("value", "key-value", "json-value", "csv", "json").contains(format)) {
       throw CommandException.usage(
-          "--format is \"" + format + "\", expected value, key-value, json-value or json");
+          "--format is \"" + format + "\", expected value, key-value, json-value, csv or json");
+    } else if (readsFields && !csv && !format.equals("json-value")) {
+      throw CommandException.usage(
+          "--key-field and --timestamp-field need --csv or --format json-value, not " + format);
+    } else if (!csv && (csvSeparator != null || skippedLines != 0)) {
+      throw CommandException.usage("--csv-separator and --skip-lines need --csv");
+    } else if (skippedLines < 0) {
+      throw CommandException.usage("--skip-lines is " + skippedLines + ", expected 0 or more");
     }
-    boolean readsKeys = format.equals("key-value") || format.equals("json");
+    if (csvSeparator != null) {
+      csvSeparator = new String(Separator.bytes(csvSeparator), UTF_8);
+      if (!csvSeparator.matches("[^\"\r\n]+")) {
+        throw CommandException.usage("--csv-separator is empty, or has a quote or a line break");
+      }
+    }
+  }
+
+  private void check() {
+    schemas.check();
+    chooseFormat();
+    boolean readsKeys = format.equals("key-value") || format.equals("json") || keyField != null;
     if (readsKeys && keyText != null) {
       throw CommandException.usage(
           "--key cannot be used with %s, which reads the keys from the input"
-              .formatted(keySeparator != null ? "--key-separator" : "--format " + format));
+              .formatted(
+                  keyField != null
+                      ? "--key-field"
+                      : keySeparator != null ? "--key-separator" : "--format " + format));
     }
     boolean hasKeys = readsKeys || keyText != null;
     if (schemas.has(Side.KEY) && !hasKeys) {
       throw CommandException.usage(
-          "a schema for keys needs --key, --key-separator or --format json");
+          "a schema for keys needs --key, --key-field, --key-separator or --format json");
     } else if (schemas.isNumber(Side.KEY) && !hasKeys) {
-      throw CommandException.usage("--key-format needs --key, --key-separator or --format json");
+      throw CommandException.usage(
+          "--key-format needs --key, --key-field, --key-separator or --format json");
     }
     try {
       boolean encodesValues = schemas.has(Side.VALUE) || schemas.isNumber(Side.VALUE);
-      boolean isUtf8 = isText || (encodesValues && !format.startsWith("json"));
+      boolean isUtf8 = isText || csv || (encodesValues && !format.startsWith("json"));
       text = encodingName != null ? Charset.forName(encodingName) : isUtf8 ? UTF_8 : null;
     } catch (IllegalArgumentException unknown) {
       throw CommandException.usage(
@@ -253,6 +364,10 @@ public final class ProduceCommand implements Callable<Integer> {
     if (!List.of("0", "1", "all", "-1").contains(acks)) {
       throw CommandException.usage("--acks is \"" + acks + "\", expected 0, 1 or all");
     }
+    isTransaction |= broker.clientOptions().containsKey(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
+    if (isTransaction && (acks.equals("0") || acks.equals("1"))) {
+      throw CommandException.usage("a transaction needs --acks all, not " + acks);
+    }
     if (partition != null && partition < 0) {
       throw CommandException.usage("--partition is " + partition + ", expected 0 or more");
     }
@@ -277,14 +392,16 @@ public final class ProduceCommand implements Callable<Integer> {
     }
   }
 
-  private TimedProducer<byte[]> producer() {
-    Map<String, Object> settings = new HashMap<>();
-    settings.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, compression);
-    settings.put(ProducerConfig.ACKS_CONFIG, acks);
-    settings.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, acks.equals("all") || acks.equals("-1"));
-    settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_LINE_BYTES + OVERHEAD_BYTES);
-    settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, BUFFER_BYTES);
-    return TimedProducer.open(broker, settings, new ByteArraySerializer());
+  private ProducerSettings settings() {
+    String transactionalId =
+        isTransaction
+            ? broker
+                .clientOptions()
+                .getOrDefault(
+                    ProducerConfig.TRANSACTIONAL_ID_CONFIG, "tidelog-produce-" + UUID.randomUUID())
+            : null;
+    boolean isLive = !files.stream().allMatch(ProduceCommand::isRegular);
+    return new ProducerSettings(broker, compression, acks, transactionalId, isLive);
   }
 
   /** Something that is done with an open input. */
@@ -303,16 +420,22 @@ public final class ProduceCommand implements Callable<Integer> {
     } catch (InvalidLineException invalid) {
       throw sending.stopped(invalid.getMessage());
     } catch (IOException e) {
-      throw unreadable(file, e);
+      throw CommandException.unreachable(
+          unreadable(file, e).getMessage() + "; " + sending.settle());
     }
   }
 
   private RecordInput input(Path file, InputStream in, Consumer<String> onLeftOut)
       throws IOException {
     String name = file.equals(STANDARD_INPUT) ? "standard input" : file.toString();
-    if (format.startsWith("json")) {
+    KeyAndTime keyAndTime = new KeyAndTime(keyField, timestampField, encoding, isRaw);
+    if (csv) {
+      CsvInput.Rules rules =
+          new CsvInput.Rules(text, csvSeparator, skippedLines, nullText, isRaw, onLeftOut);
+      return new CsvInput(name, in, rules, keyAndTime);
+    } else if (format.startsWith("json")) {
       JsonFormat.Rules rules = new JsonFormat.Rules(encoding, isRaw, onLeftOut, this::warnOnce);
-      return new JsonInput(name, in, text, format.equals("json-value"), rules);
+      return new JsonInput(name, in, text, format.equals("json-value"), rules, keyAndTime);
     }
     return new LineInput(
         name,
@@ -329,19 +452,33 @@ public final class ProduceCommand implements Callable<Integer> {
     }
   }
 
-  /** Reads all records and sends none. */
-  private void rehearse(RecordInput input, Sending sending)
-      throws IOException, InvalidLineException {
-    int highest = -1;
-    String place = null;
-    for (Input record = input.next(); record != null; record = input.next()) {
-      if (keepsPartition(record) && record.partition() > highest) {
-        highest = record.partition();
-        place = input.place();
+  /** What an input needs of the topic. A place is null if no record has that need. */
+  private record Demands(int partition, Place ofPartition, long sizeBytes, Place ofSize) {
+    void requireOf(Sending sending) {
+      if (ofSize != null) {
+        sending.requireFit(sizeBytes, ofSize);
+      }
+      if (ofPartition != null) {
+        sending.requirePartition(partition, ofPartition);
       }
     }
-    if (place != null) {
-      sending.requirePartition(highest, place);
+  }
+
+  /** Reads the records that have arrived, and sends none. */
+  private Demands rehearse(RecordInput input) throws IOException, InvalidLineException {
+    Demands most = new Demands(-1, null, 0, null);
+    try {
+      for (Input record = input.next(); record != null; record = input.next()) {
+        if (keepsPartition(record) && record.partition() > most.partition) {
+          most = new Demands(record.partition(), input.place(), most.sizeBytes, most.ofSize);
+        }
+        if (record.sizeBytes() > most.sizeBytes) {
+          most = new Demands(most.partition, most.ofPartition, record.sizeBytes(), input.place());
+        }
+      }
+      return most;
+    } catch (Lookahead.EndException _) {
+      return most;
     }
   }
 
@@ -353,8 +490,8 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     Lookahead ahead = new Lookahead(in);
     try {
-      rehearse(input(file, ahead.start(), kind -> {}), sending);
-    } catch (Lookahead.EndException sofar) {
+      rehearse(input(file, ahead.start(), _ -> {})).requireOf(sending);
+    } catch (Lookahead.EndException _) {
       return ahead.all();
     } catch (InvalidLineException invalid) {
       // Scripts may count on the lines before an invalid one being sent.
@@ -383,8 +520,11 @@ public final class ProduceCommand implements Callable<Integer> {
   }
 
   private Input withOptions(Input record, List<Header> added) {
-    List<Header> headers = new ArrayList<>(record.headers());
-    headers.addAll(added);
+    List<Header> headers = record.headers();
+    if (!added.isEmpty()) {
+      headers = new ArrayList<>(headers);
+      headers.addAll(added);
+    }
     Integer target = partition != null || repartition ? partition : record.partition();
     return new Input(
         keyText == null ? record.key() : key, record.value(), headers, target, record.timestamp());

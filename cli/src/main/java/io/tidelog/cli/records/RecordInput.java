@@ -13,5 +13,5 @@ interface RecordInput {
   Input next() throws IOException, InvalidLineException;
 
   /** Where the last record came from. */
-  String place();
+  Place place();
 }

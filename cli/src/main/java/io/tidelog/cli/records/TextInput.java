@@ -58,14 +58,19 @@ final class TextInput {
 
   /** Whether a line has no control characters, as text has, but is not UTF-8. */
   static boolean isOtherText(byte[] line) {
-    boolean isAscii = true;
+    int all = 0;
+    for (byte b : line) {
+      all |= b;
+    }
+    if (all >= 0) {
+      return false;
+    }
     for (byte b : line) {
       if (isControl(b)) {
         return false;
       }
-      isAscii &= b >= 0;
     }
-    return !isAscii && Payload.text(ByteBuffer.wrap(line)).isEmpty();
+    return Payload.text(ByteBuffer.wrap(line)).isEmpty();
   }
 
   /** Whether an input without any line feed is text whose lines end in carriage returns. */

@@ -4,9 +4,9 @@
  * <p>Start reading at: {@link io.tidelog.cli.records.ProduceCommand}.
  *
  * <p>Uses: cli.client, cli.terminal, schemas, schemas.format, schemas.source, storage.runtime,
- * storage.text, Jackson, Kafka's clients, picocli.
+ * storage.text, FastCSV, Jackson, Kafka's clients, picocli.
  *
- * <p>Threads: the main thread. The producer's thread reports acknowledgements, one thread prints
- * records, and a virtual thread looks for open transactions.
+ * <p>Threads: the main thread. The producer's thread reports acknowledgements, one thread reads the
+ * input, one prints records, and a virtual thread looks for open transactions.
  */
 package io.tidelog.cli.records;

@@ -12,7 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -145,9 +147,12 @@ class ClientCommandsTest {
   @Test
   void a_record_that_the_broker_refuses_is_named_by_its_line() throws Exception {
     Path file = directory.resolve("large");
-    Files.writeString(file, "small\n" + "x".repeat(2_000_000) + "\n");
+    byte[] noise = new byte[2_000_000];
+    new Random(1).nextBytes(noise);
+    Files.writeString(file, "small\n" + Base64.getEncoder().encodeToString(noise) + "\n");
 
-    CommandRun run = run("produce", "large", file.toString());
+    // The size of a compressed record is not known before it is sent.
+    CommandRun run = run("produce", "large", file.toString(), "--compression", "lz4");
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains(file + " line 2 could not be sent to large (records sent: 1)");

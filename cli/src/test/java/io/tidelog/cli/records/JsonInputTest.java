@@ -96,6 +96,7 @@ class JsonInputTest {
         in,
         null,
         isValueOnly,
-        new JsonFormat.Rules(new Encoding(Map.of()), false, kind -> {}, warning -> {}));
+        new JsonFormat.Rules(new Encoding(Map.of()), false, kind -> {}, warning -> {}),
+        new KeyAndTime(null, null, new Encoding(Map.of()), false));
   }
 }

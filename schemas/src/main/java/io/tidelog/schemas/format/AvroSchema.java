@@ -2,6 +2,7 @@ package io.tidelog.schemas.format;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -187,6 +188,11 @@ final class AvroSchema extends Schema {
       return (value, out) -> out.writeBytes(value.base64());
     }
     return (value, out) -> new AvroWriter().write(root, value, out);
+  }
+
+  @Override
+  public Set<JsonNodeType> formsOf(String field, String message) {
+    return FieldForms.OfAvro.field(root, field);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.tidelog.schemas.format;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -229,6 +230,11 @@ final class JsonSchema extends Schema {
       throw new SchemaException("it cannot be validated: " + unchecked);
     }
     return compact;
+  }
+
+  @Override
+  public Set<JsonNodeType> formsOf(String field, String message) {
+    return FieldForms.OfJsonSchema.field(root, field, targets);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidelog.schemas.format;
 
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
@@ -198,6 +199,11 @@ final class ProtobufSchema extends Schema {
         own.isEmpty()
             ? "the schema has no message"
             : "the schema has no message " + name + ", only " + String.join(", ", own));
+  }
+
+  @Override
+  public Set<JsonNodeType> formsOf(String field, String message) throws SchemaException {
+    return FieldForms.OfProtobuf.field(find(message), field);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidelog.schemas.format;
 
+import com.fasterxml.jackson.databind.node.JsonNodeType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -225,6 +226,13 @@ public abstract class Schema {
   public boolean isArray() {
     return false;
   }
+
+  /**
+   * The kinds of JSON that a top-level field accepts; empty if the schema does not say.
+   *
+   * @param message the Protobuf message; null for the first
+   */
+  public abstract Set<JsonNodeType> formsOf(String field, String message) throws SchemaException;
 
   /**
    * Decodes the rest of the input.

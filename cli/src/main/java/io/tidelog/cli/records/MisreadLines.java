@@ -1,0 +1,91 @@
+package io.tidelog.cli.records;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Recognizes CSV and JSON that plain lines and a key separator would split in the wrong place. */
+@NullMarked
+final class MisreadLines {
+  private static final int MAX_HEADER_BYTES = 1_024;
+  private static final String NAME = "\"?[A-Za-z_][\\w .()-]*+\"?";
+  private static final Pattern HEADER =
+      Pattern.compile("(?:\u00ef\u00bb\u00bf)?" + NAME + "(?:[,;\t]" + NAME + ")++\r?");
+
+  private final boolean isNamedCsv;
+  private final boolean splitsCells;
+  private boolean hasHeader;
+
+  /**
+   * @param keySeparator null for none
+   */
+  MisreadLines(String file, byte @Nullable [] keySeparator) {
+    this.isNamedCsv = file.toLowerCase(Locale.ROOT).endsWith(".csv");
+    this.splitsCells =
+        keySeparator != null && keySeparator.length == 1 && isSeparator(keySeparator[0]);
+  }
+
+  /**
+   * Whether this line shows that the first one is a header. Needs the first two lines. Names in
+   * both of them may as well be keys and values.
+   */
+  boolean showsHeader(long number, byte[] line) {
+    if (number == 1) {
+      hasHeader = isHeader(line);
+      return hasHeader && isNamedCsv;
+    }
+    return number == 2 && hasHeader && splitsCells && line.length > 0 && !isHeader(line);
+  }
+
+  private static boolean isHeader(byte[] line) {
+    return line.length <= MAX_HEADER_BYTES
+        && HEADER.matcher(new String(line, ISO_8859_1)).matches();
+  }
+
+  /** How CSV quotes would be split or kept in a key; empty if they would not. */
+  Optional<String> brokenQuotes(byte[] line, boolean isKeyJson) {
+    if (!isNamedCsv && !hasHeader && !splitsCells) {
+      return Optional.empty();
+    } else if (splitsCells && !isKeyJson && line.length > 0 && line[0] == '"') {
+      return Optional.of("has a key in CSV quotes, which would be stored with them");
+    }
+    return endsInQuotedCell(line)
+        ? Optional.of("ends inside a quoted CSV cell, which would split its row")
+        : Optional.empty();
+  }
+
+  private static boolean endsInQuotedCell(byte[] line) {
+    boolean isOpen = false;
+    boolean mayOpen = true;
+    for (byte b : line) {
+      if (b == '"' && (isOpen || mayOpen)) {
+        isOpen = !isOpen;
+        mayOpen = true; // A doubled quote closes the cell and opens it again.
+      } else if (!isOpen && mayOpen && (b == '{' || b == '[')) {
+        return false; // JSON has its own rules for quotes.
+      } else {
+        mayOpen = isSeparator(b);
+      }
+    }
+    return isOpen;
+  }
+
+  private static boolean isSeparator(byte b) {
+    return b == ',' || b == ';' || b == '\t';
+  }
+
+  /** Whether a key is the start of a JSON object that the separator has split. */
+  static boolean isPartOfJson(byte @Nullable [] key) {
+    if (key == null || key.length == 0 || (key[0] != '{' && key[0] != (byte) 0xef)) {
+      return false;
+    }
+    String text = new String(key, ISO_8859_1).replace("\u00ef\u00bb\u00bf", "").strip();
+    return text.startsWith("{")
+        && text.substring(1).stripLeading().startsWith("\"")
+        && !text.endsWith("}");
+  }
+}
