@@ -3,6 +3,7 @@ package io.tidelog.bench;
 import io.tidelog.bench.aged.AgedBench;
 import io.tidelog.bench.cluster.ClusterBench;
 import io.tidelog.bench.cluster.DuplicatesBench;
+import io.tidelog.bench.commands.CommandsBench;
 import io.tidelog.bench.console.ConsoleBench;
 import io.tidelog.bench.console.DecodeBench;
 import io.tidelog.bench.console.ExporterBench;
@@ -150,6 +151,13 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "The time to verify 1 GiB, beside Kafka's DumpLogSegments.")
   int verify() throws Exception {
     return VerifyBench.run();
+  }
+
+  @Command(description = "Commands on a small and a large input, beside kcat and Kafka's tools.")
+  int commands(
+      @Parameters(paramLabel = "try|produce|consume|topics|short|files|routes") List<String> words)
+      throws Exception {
+    return CommandsBench.run(orNone(words));
   }
 
   @Command(description = "The startup of the embedded broker, beside Kafka inside a JVM.")

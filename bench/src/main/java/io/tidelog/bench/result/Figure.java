@@ -12,6 +12,8 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   /** Whose value Tidelog's is divided by. */
   public enum Against {
     KAFKA,
+    /** Another program, which the row names. */
+    TOOL,
     /** A bare loop around the same system calls. */
     FLOOR,
     /** Another checkout of Tidelog. */

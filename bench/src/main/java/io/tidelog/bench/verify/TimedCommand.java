@@ -12,7 +12,7 @@ import java.util.List;
  * @param name what to call it in a table
  * @param words the program and its arguments
  */
-record TimedCommand(String name, List<String> words) {
+public record TimedCommand(String name, List<String> words) {
   private static final String TIMED = "TIMEFORMAT='%3R %3U %3S'; time \"$@\" >/dev/null 2>&1";
 
   /**
@@ -21,10 +21,10 @@ record TimedCommand(String name, List<String> words) {
    * @param wallSeconds from its start to its end
    * @param cpuSeconds of all its threads, in the kernel too
    */
-  record Seconds(double wallSeconds, double cpuSeconds) {}
+  public record Seconds(double wallSeconds, double cpuSeconds) {}
 
   /** Runs it, with the shell's clock. */
-  Seconds run() throws IOException, InterruptedException {
+  public Seconds run() throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("bash", "-c", TIMED, name));
     command.addAll(words);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
