@@ -1,6 +1,7 @@
 """Creates a file system in a new image, mounts it on a new directory, and cuts its power on request.
 
-Arguments: the directory, "ext4" or "xfs", and a seed. Prints "mounted" when it is ready.
+Arguments: the directory, "ext4" or "xfs", a seed, and the seconds that a file stays dirty at most.
+Prints "mounted" when it is ready.
 Each line of input is a cut, and a key of SHUTDOWN_FLAGS. The response is the number of segment
 files that lost bytes, and the number of those bytes. The end of the input unmounts the image.
 """
@@ -22,8 +23,8 @@ IMAGE_BYTES = 2 << 30
 SHUTDOWN = 0x8004587D  # EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN
 SHUTDOWN_FLAGS = {"flush-journal": 1, "flush-nothing": 2}
 SYNC_FILE_RANGE_WRITE = 2
-TICK_SECONDS = 0.5
-DIRTY_SECONDS = (1, 8)
+DIRTY_SECONDS = (float(sys.argv[4]) / 8, float(sys.argv[4]))
+TICK_SECONDS = min(0.5, DIRTY_SECONDS[0])
 
 directory = Path(sys.argv[1]).resolve()
 image = directory.with_suffix(".img")
@@ -96,7 +97,8 @@ def cut(flag, synced):
     run("rm", "-rf", copy)
     run("cp", "-a", "--sparse=always", data, copy)
     after = segments()
-    lost = [len(old) - len(os.path.commonprefix([old, after.get(path, b"")])) for path, old in before.items()]
+    changed = [(old, after.get(path, b"")) for path, old in before.items() if old != after.get(path)]
+    lost = [len(old) - len(os.path.commonprefix([old, new])) for old, new in changed]
     return f"{sum(count > 0 for count in lost)} {sum(lost)}"
 
 

@@ -136,7 +136,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
               properties.toString()));
     } else {
       command.add(ChildJvm.java().toString());
-      command.addAll(ChildJvm.classPathOptions(program.classPath()));
+      command.addAll(ChildJvm.classPathOptions(classPath(program)));
       command.addAll(jvmOptions(program, id));
       command.addAll(List.of("io.tidelog.cli.Tidelog", "serve", properties.toString()));
     }
@@ -146,6 +146,11 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile(id).toFile()))
             .start());
+  }
+
+  /** For a node that runs this build or a release. */
+  protected String classPath(Program program) throws IOException {
+    return program.classPath();
   }
 
   /** For a node that runs this build or a release. */
@@ -207,7 +212,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
   }
 
   /** SIGTERM; returns the exit code. */
-  int stop(int id) throws IOException, InterruptedException {
+  public int stop(int id) throws IOException, InterruptedException {
     Process process = running.get(id);
     process.destroy();
     if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
@@ -277,7 +282,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
   }
 
   /** What all runs of a node have printed. */
-  String log(int id) throws IOException {
+  public String log(int id) throws IOException {
     return Files.readString(logFile(id));
   }
 

@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 
 /** The nodes of a {@link Setup}, each on its own {@link Volume}. The backup keeps its power. */
 final class Site implements AutoCloseable {
+  private static final double MAX_DIRTY_SECONDS = 8;
+
   final Path root;
   final Setup setup;
   final boolean hasFsync;
@@ -63,8 +65,8 @@ final class Site implements AutoCloseable {
   /** Creates the volumes and starts all nodes. */
   void create(Random random) throws Exception {
     for (int id : ids) {
-      volumes.put(
-          id, new Volume(root.resolve("volume-" + id), setup.fileSystem(), random.nextLong()));
+      Path mount = root.resolve("volume-" + id);
+      volumes.put(id, new Volume(mount, setup.fileSystem(), random.nextLong(), MAX_DIRTY_SECONDS));
       Files.createSymbolicLink(cluster.directory(id), volumes.get(id).data());
       registries.put(id, "127.0.0.1:" + Ports.free());
     }

@@ -20,7 +20,10 @@ final class Volume implements AutoCloseable {
   private final Path log;
   private final Process process;
 
-  Volume(Path directory, String fileSystem, long seed) throws IOException {
+  /**
+   * @param maxDirtySeconds a changed file is written back after a random time up to this one
+   */
+  Volume(Path directory, String fileSystem, long seed, double maxDirtySeconds) throws IOException {
     requirePrivateMounts();
     this.directory = directory;
     log = Path.of(directory + ".log");
@@ -31,7 +34,8 @@ final class Volume implements AutoCloseable {
                 "src/test/python/volume.py",
                 directory.toString(),
                 fileSystem,
-                Long.toString(seed))
+                Long.toString(seed),
+                Double.toString(maxDirtySeconds))
             .redirectError(log.toFile())
             .start();
     assertThat(response()).isEqualTo("mounted");

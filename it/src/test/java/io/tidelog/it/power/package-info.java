@@ -1,8 +1,9 @@
 /**
- * Job: cuts the power of real file systems, and checks that all clients continue by themselves.
- * Only {@code ./dev power} runs these tests.
+ * Job: cuts the power of real file systems, and checks that all clients continue by themselves, and
+ * that the journal neither loses nor revives a record. Only {@code ./dev power} runs these tests.
  *
- * <p>Start reading at: {@code PowerCutTrial}, then {@code CutLoop}.
+ * <p>Start reading at: {@code PowerCutTrial}, then {@code CutLoop}; for the journal, {@code
+ * JournalLoop}.
  *
  * <p>Uses: the nodes and clients of {@code io.tidelog.it.cluster}; loop devices, through {@code
  * volume.py}.
