@@ -48,6 +48,9 @@ public final class LostRanges {
   /** Like {@link #crashEnd}, if the run that crashed did not sync its ABORT markers. */
   private volatile long unsyncedCrashEnd;
 
+  /** Whether a journal or an earlier run has left the end unknown. Guarded by this. */
+  private boolean hasInheritedDoubt;
+
   private volatile Runnable onReport;
   private volatile Runnable onChange = () -> {};
   private volatile Cached cached;
@@ -95,6 +98,7 @@ public final class LostRanges {
       List<OffsetRange> ranges = file.in(disk.orElseThrow(), directory).read().stream().toList();
       publish(state.decode(file, OffsetRanges.of(ranges)));
       stored.put(file, state.encode(file));
+      hasInheritedDoubt |= file == SideFile.MISSING && state.end() == End.UNKNOWN;
     } catch (MalformedFileException corrupt) {
       warnings.accept(corrupt.getMessage());
       if (file == SideFile.MISSING && isReplica) {
@@ -309,6 +313,12 @@ public final class LostRanges {
     note(state.missing().plus(open), state.accepted(), End.UNKNOWN);
   }
 
+  /** Like {@link #doubtEnd}, for a log that has no other sign of the loss. */
+  public synchronized void doubtJournaledEnd(long from) throws IOException {
+    hasInheritedDoubt = true;
+    doubtEnd(from);
+  }
+
   /** Sets whether the log lacks records that were never flushed. An unknown end stays unknown. */
   public synchronized void setTailLost(boolean isLost) {
     if (state.end() != End.UNKNOWN) {
@@ -317,6 +327,7 @@ public final class LostRanges {
   }
 
   public synchronized void endsAt(long end) throws IOException {
+    hasInheritedDoubt = false;
     note(state.missing().below(end), state.accepted().below(end), End.KNOWN);
   }
 
@@ -347,6 +358,8 @@ public final class LostRanges {
     if (losesEnd && state.hasCopy() && crashEnd > 0) {
       // The copy may restore all that is known to be missing, and hide that there was more.
       recordRestartAt(logEnd);
+    } else if (losesEnd && hasInheritedDoubt && !state.missing().overlaps(logEnd - 1, logEnd)) {
+      continueAt(logEnd); // No replica is left to ask, and no missing range reports the loss.
     }
     publish(state.withSources(sole ? Replicas.ONE : Replicas.SEVERAL, state.hasCopy()));
     if (losesEnd) {

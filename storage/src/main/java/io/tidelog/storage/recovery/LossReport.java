@@ -97,7 +97,7 @@ final class LossReport {
   /** Records that the journal had, or may have had, acknowledged records after the log's end. */
   void endsBeforeJournal(long end) throws IOException {
     if (restores()) {
-      lost.doubtEnd(end);
+      lost.doubtJournaledEnd(end);
       return;
     }
     lost.continueAt(end);

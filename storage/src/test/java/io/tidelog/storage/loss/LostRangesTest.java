@@ -51,6 +51,19 @@ class LostRangesTest {
   }
 
   @Test
+  void the_only_replica_reports_the_doubt_of_a_journal_also_after_a_restart() throws IOException {
+    lost.doubtJournaledEnd(7);
+    LostRanges restarted = open(HOME);
+
+    for (LostRanges each : List.of(lost, restarted)) {
+      each.setSole(false, 7);
+      assertThat(each.state().restartedAt()).isEmpty();
+      each.setSole(true, 7);
+      assertThat(each.state().restartedAt()).hasValue(7);
+    }
+  }
+
+  @Test
   void a_full_disk_delays_the_record_of_a_loss_but_prevents_a_planned_one() throws IOException {
     disk.limitSpace(0);
     lost.addMissing(4, 8);
