@@ -71,6 +71,9 @@ public final class Reporter {
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
 
+  /** With their total, these are as many findings of one kind as health shows. */
+  private static final int NAMED_RESTARTS = 9;
+
   static final String OFFSETS_FACTOR = "offsets.topic.replication.factor";
   static final String TRANSACTIONS_FACTOR = "transaction.state.log.replication.factor";
   static final String DEFAULT_FACTOR = "default.replication.factor";
@@ -172,6 +175,7 @@ public final class Reporter {
     }
     replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
+    addRestarts(all);
     node.cache().all().forEach(topic -> addLaggingAdditions(topic, all));
     node.cache().all().forEach(topic -> rejectedWrites(topic).ifPresent(all::add));
     node.cache().all().forEach(topic -> futureTimestamp(topic).ifPresent(all::add));
@@ -382,10 +386,6 @@ public final class Reporter {
           "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
       all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
     }
-    OptionalLong restartedAt = LogLosses.of(replica.log()).restartedAt();
-    if (restartedAt.isPresent() && !LogHealing.of(replica.log()).awaitsEnd()) {
-      all.add(restartOf(replica, restartedAt.getAsLong()));
-    }
     List<OffsetRange> reused = LogLosses.of(replica.log()).reused();
     if (!reused.isEmpty()) {
       all.add(
@@ -396,6 +396,28 @@ public final class Reporter {
                   .formatted(name, Healer.describe(reused)),
               "The log of each group's coordinator names the group. Set its offsets back with `tidelog groups reset`, and then run `tidelog cluster accept-reused`."));
     }
+  }
+
+  /** A damaged journal or a replaced disk takes the ends of all logs of a directory. */
+  private void addRestarts(List<Problem> all) {
+    List<Problem> restarts = new ArrayList<>();
+    replicas()
+        .forEach(replica -> {
+          OptionalLong restartedAt = LogLosses.of(replica.log()).restartedAt();
+          if (restartedAt.isPresent() && !LogHealing.of(replica.log()).awaitsEnd()) {
+            restarts.add(restartOf(replica, restartedAt.getAsLong()));
+          }
+        });
+    if (restarts.size() > NAMED_RESTARTS) {
+      all.add(
+          new Problem(
+              Kind.OFFSETS_LOST,
+              "",
+              "%d partitions in all have lost, or may have lost, their last records"
+                  .formatted(restarts.size()),
+              "`tidelog cluster give-up --all` lists them, and accepts the losses with --execute."));
+    }
+    restarts.stream().limit(NAMED_RESTARTS).forEach(all::add);
   }
 
   private static Problem remoteGap(
@@ -422,8 +444,9 @@ public final class Reporter {
     }
     String detail =
         at == 0
-            ? name + " has lost its directory with all records, and restarts at offset 0"
-            : "%s has lost the end of its log, and continues at offset %d. Any records that it had from there on are lost"
+            ? name
+                + " has lost its directory, or may have lost its first records in a crash, and restarts at offset 0"
+            : "%s has lost, or may have lost, the end of its log, and continues at offset %d. Any records that it had from there on are lost"
                 .formatted(name, at);
     return new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of()));
   }

@@ -57,6 +57,9 @@ class ReleasedApiTest {
     RELEASE.lines("flags.txt").stream()
         .filter(line -> current.contains(line.replaceFirst(" requires \\[.*", " requires []")))
         .forEach(current::add);
+    // So does one whose argument has become optional.
+    List.copyOf(current)
+        .forEach(line -> current.add(line.replaceFirst("( argument \\d takes) 0..1$", "$1 1")));
     RELEASE.assertKept("flags.txt", current);
   }
 

@@ -14,12 +14,17 @@ import io.tidelog.healing.Healer.Unavailable;
 import io.tidelog.healing.UnavailableConfigs;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.text.Plural;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 import picocli.CommandLine.Command;
@@ -42,16 +47,20 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tidelog cluster give-up orders --partition 0",
-      "  tidelog cluster give-up orders --partition 0 --execute"
+      "  tidelog cluster give-up orders --partition 0 --execute",
+      "  tidelog cluster give-up --all"
     })
 final class GiveUpCommand implements Callable<Integer> {
   private final Streams streams;
 
-  @Parameters(paramLabel = "TOPIC", description = "The topic.")
+  @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "The topic.")
   private String topic;
 
-  @Option(names = "--partition", paramLabel = "N", required = true, description = "The partition.")
-  private int partition;
+  @Option(names = "--partition", paramLabel = "N", description = "The partition.")
+  private Integer partition;
+
+  @Option(names = "--all", description = "Every partition that has such offsets, instead of one.")
+  private boolean isAll;
 
   @Mixin private ExecuteOption execute;
   @Mixin private OutputOptions format;
@@ -63,14 +72,16 @@ final class GiveUpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-
+    if (isAll ? topic != null || partition != null : topic == null || partition == null) {
+      throw CommandException.usage("Pass a topic and --partition, or only --all");
+    }
     Output output = format.open(streams);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      List<UnavailableReplica> plan = plan(admin);
+      List<UnavailableReplica> plan = plan(admin, output);
       if (plan.isEmpty()) {
         output.note(
             "No running replica of %s reports unavailable offsets. Nothing was changed."
-                .formatted(name()));
+                .formatted(isAll ? "any partition" : name()));
         return ExitCode.OK;
       }
       List<Row> rows = new ArrayList<>();
@@ -99,10 +110,10 @@ final class GiveUpCommand implements Callable<Integer> {
   }
 
   /** The leader's ranges, which followers copy, and then those that only followers lack. */
-  private List<UnavailableReplica> plan(BrokerAdmin admin) {
+  private static List<UnavailableReplica> plan(List<UnavailableReplica> reported) {
     List<UnavailableReplica> plan = new ArrayList<>();
     List<OffsetRange> ofLeader = List.of();
-    for (UnavailableReplica replica : reported(admin)) {
+    for (UnavailableReplica replica : reported) {
       Unavailable all = replica.offsets();
       List<OffsetRange> own = OffsetRanges.of(all.ranges()).minus(ofLeader);
       if (!own.isEmpty()) {
@@ -116,38 +127,80 @@ final class GiveUpCommand implements Callable<Integer> {
     return plan;
   }
 
-  /** What the running replicas report, the leader first. */
-  private List<UnavailableReplica> reported(BrokerAdmin admin) {
+  /** The plan for the named partition, or for each one that has a leader. */
+  private List<UnavailableReplica> plan(BrokerAdmin admin, Output output) {
     Partitions lookup = new Partitions(admin);
-    int index = lookup.of(topic, List.of(partition)).get(0).partition();
-    TopicPartitionInfo info = lookup.describe(topic).partitions().get(index);
-    List<Integer> running =
-        admin
-            .await("the cluster could not be described", admin.admin().describeCluster().nodes())
-            .stream()
-            .map(Node::id)
-            .filter(id -> info.replicas().stream().anyMatch(replica -> replica.id() == id))
-            .sorted()
-            .toList();
-    if (info.leader() == null || !running.contains(info.leader().id())) {
-      throw CommandException.failed(
-          name()
-              + " has no leader, and its next leader may have all offsets. Nothing was changed. Start its brokers or elect a leader first");
-    }
-    List<UnavailableReplica> found = new ArrayList<>();
-    for (int id : running) {
-      Config configs = configsOf(admin, id);
-      if (info.leader().id() == id && !UnavailableReplica.areReportedIn(configs)) {
+    Reports reports = new Reports(admin);
+    if (!isAll) {
+      lookup.of(topic, List.of(partition));
+      TopicPartitionInfo info = lookup.describe(topic).partitions().get(partition);
+      if (!reports.hasLeader(info)) {
+        throw CommandException.failed(
+            name()
+                + " has no leader, and its next leader may have all offsets. Nothing was changed. Start its brokers or elect a leader first");
+      }
+      int leader = info.leader().id();
+      if (!UnavailableReplica.areReportedIn(reports.configs(leader))) {
         throw CommandException.failed(
             "broker %d, the leader of %s, cannot give up offsets: it is Kafka, Tidelog before 0.3, or a single node before 0.4. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
-                .formatted(id, name()));
+                .formatted(leader, name()));
       }
-      UnavailableReplica.in(id, configs).stream()
-          .filter(replica -> replica.offsets().partition().toString().equals(name()))
-          .forEach(found::add);
+      return plan(reports.of(topic, info));
     }
-    found.sort(Comparator.comparing(replica -> !replica.offsets().isLeader()));
-    return found;
+    List<UnavailableReplica> plan = new ArrayList<>();
+    int leftOut = 0;
+    for (TopicDescription each : lookup.describeAll()) {
+      for (TopicPartitionInfo info : each.partitions()) {
+        if (reports.hasLeader(info)
+            && UnavailableReplica.areReportedIn(reports.configs(info.leader().id()))) {
+          plan.addAll(plan(reports.of(each.name(), info)));
+        } else if (!reports.of(each.name(), info).isEmpty()) {
+          leftOut++;
+        }
+      }
+    }
+    if (leftOut > 0) {
+      output.note(
+          "Left out %s without a leader that can give up offsets."
+              .formatted(Plural.count(leftOut, "partition")));
+    }
+    return plan;
+  }
+
+  /** What the running brokers report. Each is asked once. */
+  private static final class Reports {
+    private final BrokerAdmin admin;
+    private final List<Integer> running;
+    private final Map<Integer, Config> configs = new HashMap<>();
+
+    Reports(BrokerAdmin admin) {
+      this.admin = admin;
+      this.running =
+          admin
+              .await("the cluster could not be described", admin.admin().describeCluster().nodes())
+              .stream()
+              .map(Node::id)
+              .sorted()
+              .toList();
+    }
+
+    boolean hasLeader(TopicPartitionInfo info) {
+      return info.leader() != null && running.contains(info.leader().id());
+    }
+
+    Config configs(int broker) {
+      return configs.computeIfAbsent(broker, _ -> configsOf(admin, broker));
+    }
+
+    /** The leader first. */
+    List<UnavailableReplica> of(String topic, TopicPartitionInfo info) {
+      TopicPartition name = new TopicPartition(topic, info.partition());
+      return running.stream()
+          .filter(id -> info.replicas().stream().anyMatch(replica -> replica.id() == id))
+          .flatMap(id -> UnavailableReplica.in(id, configs(id), name).stream())
+          .sorted(Comparator.comparing(replica -> !replica.offsets().isLeader()))
+          .toList();
+    }
   }
 
   /** Returns what was given up; the rest was restored at the last attempt. */
@@ -173,8 +226,8 @@ final class GiveUpCommand implements Callable<Integer> {
   private Row row(UnavailableReplica replica, OffsetRange range, String status) {
     Row row =
         Row.of("range")
-            .with("topic", topic)
-            .with("partition", partition)
+            .with("topic", replica.offsets().partition().topic())
+            .with("partition", replica.offsets().partition().partition())
             .with("broker", replica.broker())
             .with("role", replica.offsets().isLeader() ? "leader" : "follower")
             .with("firstOffset", range.start());

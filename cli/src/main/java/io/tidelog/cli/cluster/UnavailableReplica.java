@@ -3,9 +3,11 @@ package io.tidelog.cli.cluster;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.healing.Healer.Unavailable;
 import io.tidelog.healing.UnavailableConfigs;
+import io.tidelog.storage.ids.TopicPartition;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -35,6 +37,12 @@ record UnavailableReplica(int broker, Unavailable offsets) {
             UnavailableConfigs.format(offsets.ranges()));
     List<AlterConfigOp> subtract = List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SUBTRACT));
     return admin.admin().incrementalAlterConfigs(Map.of(resource(broker), subtract)).all();
+  }
+
+  /** One replica in the configs of a broker. */
+  static Optional<UnavailableReplica> in(int broker, Config configs, TopicPartition partition) {
+    return Optional.ofNullable(configs.get(UnavailableConfigs.name(partition)))
+        .flatMap(entry -> in(broker, new Config(List.of(entry))).stream().findFirst());
   }
 
   /** The replicas in the configs of a broker, by partition. */
