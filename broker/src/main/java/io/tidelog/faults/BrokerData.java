@@ -13,6 +13,7 @@ import io.tidelog.feature.TestApiSpec;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.journal.JournalFiles;
 import io.tidelog.storage.tools.verify.DirectoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,6 +67,9 @@ public final class BrokerData {
       }
       for (Path path : contents) {
         Files.delete(path);
+      }
+      for (Path directory : directories) {
+        new JournalFiles(DISK, directory).remove(); // Otherwise startup would miss its files.
       }
       for (Path directory : directories) {
         Files.deleteIfExists(directory.resolve(RESETTING));

@@ -6,8 +6,8 @@
  *
  * <p>Uses: broker, broker.node, config, controller, coordinator.group, coordinator.txn, disk,
  * metrics, net, protocol, replica, storage.checkpoint, storage.compaction, storage.config,
- * storage.log, storage.runtime, storage.store, storage.text, storage.tools.verify, storage.view,
- * Kafka's clients, slf4j.
+ * storage.journal, storage.log, storage.runtime, storage.store, storage.text, storage.tools.verify,
+ * storage.view, Kafka's clients, slf4j.
  *
  * <p>Threads: faults are applied on the event loops. Each broker has three background threads.
  */

@@ -10,6 +10,7 @@ import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Readers;
 import io.tidelog.http.access.HttpSettings;
+import io.tidelog.storage.journal.LeftJournal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -106,6 +107,7 @@ final class ConsoleCommand implements Callable<Integer> {
     try {
       for (Path directory : directories) {
         requireDataDirectory(directory);
+        LeftJournal.in(disk, directory).requireNothingMissing();
         if (Readers.areLimited(directory)) {
           token = Optional.of(UUID.randomUUID().toString());
         }

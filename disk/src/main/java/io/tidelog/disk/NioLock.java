@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +86,14 @@ final class NioLock implements DiskLock {
     if (Files.exists(key)) {
       NioFile.requireFile(key);
     }
-    channel = FileChannel.open(key, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      channel = FileChannel.open(key, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    } catch (FileSystemException readOnly) {
+      if (isHeldByAnother()) {
+        return false;
+      }
+      throw readOnly;
+    }
     // A rejected attempt must hold no part, even briefly: the holder would take it for an intruder.
     if (namesAnotherProcess()) {
       return false;
@@ -96,6 +104,16 @@ final class NioLock implements DiskLock {
       }
     }
     return takePart(0, 1) && takePart(1, Long.MAX_VALUE - 1) && !namesAnotherProcess();
+  }
+
+  /** A user who may only read can still learn that the file is locked. */
+  private boolean isHeldByAnother() {
+    try (FileChannel readable = FileChannel.open(key, StandardOpenOption.READ);
+        FileLock shared = readable.tryLock(0, Long.MAX_VALUE, true)) {
+      return shared == null;
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   private boolean takePart(long position, long sizeBytes) throws IOException {

@@ -111,8 +111,9 @@ public final class LogDirectory implements Closeable {
 
   /**
    * Opens a data directory of the library, of Tidelog or of Kafka to read its committed records. It
-   * takes no lock, starts no thread and changes no byte, so a broker may be running there, or may
-   * have crashed. Each log ends where it did during this call.
+   * holds no lock, starts no thread and changes no byte, so a broker may be running there, or may
+   * have crashed. Each log ends where it did during this call. It throws if a power cut has left
+   * acknowledged records only in a broker's journal.
    *
    * <p>A read throws {@link java.nio.file.NoSuchFileException} if a broker has since deleted or
    * compacted its segment. In a loop or a stream, that is the cause of an {@link

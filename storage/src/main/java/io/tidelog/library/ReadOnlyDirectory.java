@@ -8,6 +8,7 @@ import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.StoredOptions.Option;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.readonly.ReadOnlyPartition;
 import io.tidelog.storage.recovery.RecoveryRules;
 import io.tidelog.storage.recovery.SavedOffsets;
@@ -49,6 +50,7 @@ final class ReadOnlyDirectory implements Directory {
       throw new IOException(
           path + " is the directory of one partition. Open the directory above it.");
     }
+    LeftJournal.in(disk, path).requireNothingMissing();
     // The leader epochs also have the log start offsets.
     this.saved = SavedOffsets.read(disk, path, (kind, unreadable) -> {});
     for (Map.Entry<TopicPartition, Path> entry : PartitionFolder.live(disk, path).entrySet()) {

@@ -202,7 +202,7 @@ final class Snapshot {
     new PendingTopics(disk, target).write(pending);
     Optional<MetaProperties> identity = MetaProperties.read(disk, source);
     if (identity.isPresent()) {
-      identity.get().write(disk, target);
+      identity.get().withJournalId(Optional.empty()).write(disk, target);
     }
   }
 }

@@ -6,9 +6,9 @@
  * io.tidelog.library.Log}.
  *
  * <p>Uses: disk, record, record.compress, storage.append, storage.checkpoint, storage.compaction,
- * storage.config, storage.heal, storage.ids, storage.log, storage.move, storage.readonly,
- * storage.recovery, storage.runtime, storage.scan, storage.segment, storage.store, storage.txn,
- * storage.view.
+ * storage.config, storage.heal, storage.ids, storage.journal, storage.log, storage.move,
+ * storage.readonly, storage.recovery, storage.runtime, storage.scan, storage.segment,
+ * storage.store, storage.txn, storage.view.
  *
  * <p>Threads: any thread may use a directory and its logs. A reader belongs to one thread at a
  * time, and so does a cursor. A lone writer syncs on its own thread. The store's daemon threads do

@@ -17,6 +17,7 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.SoleReplica;
 import io.tidelog.storage.checkpoint.PendingTopics;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.runtime.Scheduler;
 import io.tidelog.storage.store.LogStore;
@@ -86,6 +87,9 @@ public final class StoppedDirectory implements Source {
       InstantSource clock,
       StoreEvents events)
       throws IOException {
+    for (Path directory : directories) {
+      LeftJournal.in(disk, directory).requireReplayable();
+    }
     try (LogStore store = open(disk, directories, settings, false, clock, events)) {
       StoppedDirectory source = new StoppedDirectory(disk, store);
       if (!MetadataCopy.of(source.image).secret().isEmpty()

@@ -21,8 +21,9 @@
  *
  * <p>Uses: backup.client, backup.format, config, coordinator.txn, disk, feature, healing, health,
  * metadata, metrics, objectstore, objectstore.owner, record, replica, security.acl,
- * storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids, storage.log,
- * storage.pace, storage.runtime, storage.scan, storage.store, storage.txn, storage.view.
+ * storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids, storage.journal,
+ * storage.log, storage.pace, storage.runtime, storage.scan, storage.store, storage.txn,
+ * storage.view.
  *
  * <p>Threads: one, {@code tidelog-backup}, does all reading and uploading for points, and {@code
  * tidelog-backup-read-0} the downloads for healing. The steps of the barrier also run on the

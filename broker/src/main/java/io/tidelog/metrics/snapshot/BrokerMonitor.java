@@ -14,12 +14,15 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaManager;
 import io.tidelog.replica.Topic;
 import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.journal.JournalCounts;
 import io.tidelog.storage.store.FileUsage;
 import io.tidelog.storage.store.LogStore;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -156,6 +159,11 @@ public final class BrokerMonitor {
         .flatMap(topic -> topic.localPartitions().stream())
         .filter(partition -> partition.log().settings().durability() == durability)
         .count();
+  }
+
+  /** By data directory. */
+  public Map<Path, JournalCounts> journals() {
+    return store.journals().counts();
   }
 
   public Distribution fsyncs() {

@@ -12,6 +12,8 @@ import io.tidelog.disk.Disk;
 import io.tidelog.inspect.InternalRecords;
 import io.tidelog.storage.checkpoint.MalformedFileException;
 import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.producer.CorruptSnapshotException;
 import io.tidelog.storage.scan.CorruptLogException;
 import io.tidelog.storage.tools.explain.FileKind;
@@ -20,7 +22,9 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -37,7 +41,7 @@ import picocli.CommandLine.Parameters;
       "Needs no broker and changes nothing. The file name determines the format: .log, .index,"
           + " .timeindex, .txnindex, .summary, .snapshot and .checkpoint files (also with a suffix such as"
           + " .deleted or .cut), the offset and leader epoch checkpoints, partition.metadata,"
-          + " meta.properties, .kafka_cleanshutdown, log-options and log-cursors.",
+          + " meta.properties, .kafka_cleanshutdown, sync-journal.*, log-options and log-cursors.",
       "",
       "Records of __cluster_metadata, __consumer_offsets, __transaction_state, __share_group_state"
           + " and __remote_log_metadata are decoded. On a terminal their raw bytes are omitted.",
@@ -66,6 +70,7 @@ public final class DumpCommand implements Callable<Integer> {
 
   private final Disk disk;
   private final Streams streams;
+  private final Map<Path, LeftJournal> journals = new HashMap<>();
 
   @Parameters(
       arity = "1..*",
@@ -151,6 +156,25 @@ public final class DumpCommand implements Callable<Integer> {
       throw CommandException.usage(
           file + ": unknown file type; `tidelog dump --help` lists the supported file names");
     }
+    if (file.toString().endsWith(SegmentFiles.LOG)) {
+      requireJournaledRecords(file.toAbsolutePath().normalize().getParent());
+    }
+  }
+
+  private void requireJournaledRecords(Path folder) {
+    Optional<PartitionFolder> name = PartitionFolder.parse(String.valueOf(folder.getFileName()));
+    if (name.isEmpty() || name.get().state() != PartitionFolder.State.LIVE) {
+      return;
+    }
+    Path data = folder.getParent();
+    try {
+      if (!journals.containsKey(data)) {
+        journals.put(data, LeftJournal.in(disk, data));
+      }
+      journals.get(data).requireNothingMissing(name.get().partition());
+    } catch (IOException e) {
+      throw CommandException.unreachable(e.getMessage());
+    }
   }
 
   private void show(Disk disk, Path file, Findings rows) {
@@ -176,6 +200,7 @@ public final class DumpCommand implements Callable<Integer> {
       case TIME_INDEX -> new IndexDump(disk, file, baseOffset, IndexDump.Kind.TIMES);
       case PRODUCER_SNAPSHOT -> ProducerDump.ofSnapshot(disk, file);
       case TXN_INDEX -> ProducerDump.ofTxnIndex(disk, file);
+      case JOURNAL -> new JournalDump(disk, withParent(file));
       default -> SideFileDump.of(disk, withParent(file)).orElse(null);
     };
   }

@@ -5,8 +5,8 @@
  * io.tidelog.cli.dump.LogDump}.
  *
  * <p>Uses: cli.decode, cli.remote, cli.terminal, config, disk, inspect, record, record.compress,
- * storage.checkpoint, storage.ids, storage.producer, storage.scan, storage.segment,
- * storage.tools.explain, storage.txn, tiered.inspect, tiered.metadata, picocli.
+ * storage.checkpoint, storage.ids, storage.journal, storage.producer, storage.scan,
+ * storage.segment, storage.tools.explain, storage.txn, tiered.inspect, tiered.metadata, picocli.
  *
  * <p>Threads: one.
  */

@@ -8,11 +8,14 @@ import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.readonly.ReadOnlyPartition;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine.Mixin;
@@ -32,6 +35,8 @@ final class Where {
   private Path dataDirectory;
 
   @Mixin private BrokerOptions broker;
+
+  private final Map<Path, LeftJournal> journals = new HashMap<>();
 
   boolean isDirectory() {
     return dataDirectory != null;
@@ -88,6 +93,10 @@ final class Where {
 
   ReadOnlyPartition files(Disk disk, TopicPartition partition) throws IOException {
     Path directory = isDirectory() ? dataDirectory : directoryOfBroker(disk, partition);
+    if (!journals.containsKey(directory)) {
+      journals.put(directory, LeftJournal.in(disk, directory));
+    }
+    journals.get(directory).requireNothingMissing(partition);
     try {
       return ReadOnlyPartition.find(disk, directory, partition);
     } catch (NoSuchFileException missing) {

@@ -5,10 +5,10 @@
  * io.tidelog.cli.explain.ExplainRetentionCommand}.
  *
  * <p>Uses: cli.client, cli.remote, cli.terminal, config, disk, metadata.repair, record,
- * storage.checkpoint, storage.compaction, storage.config, storage.ids, storage.producer,
- * storage.readonly, storage.recovery, storage.retention, storage.scan, storage.segment,
- * storage.store, storage.tools.explain, storage.tools.verify, storage.txn, tiered.inspect, Kafka's
- * admin client, picocli.
+ * storage.checkpoint, storage.compaction, storage.config, storage.ids, storage.journal,
+ * storage.producer, storage.readonly, storage.recovery, storage.retention, storage.scan,
+ * storage.segment, storage.store, storage.tools.explain, storage.tools.verify, storage.txn,
+ * tiered.inspect, Kafka's admin client, picocli.
  *
  * <p>Threads: one.
  */

@@ -199,7 +199,8 @@ public final class RepairCommand implements Callable<Integer> {
   }
 
   private void warnOfReplica(Path directory, List<RepairStep> steps) {
-    if (!steps.isEmpty() && MetaProperties.isInCluster(disk, directory)) {
+    if (!steps.stream().allMatch(RepairStep::isOfJournal)
+        && MetaProperties.isInCluster(disk, directory)) {
       streams.out().flush();
       streams
           .err()

@@ -5,8 +5,11 @@ import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.CompactionBacklog;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.journal.JournalCounts;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /** The metrics of disks and compaction. */
 final class StorageFamilies {
@@ -19,6 +22,7 @@ final class StorageFamilies {
         "Time of each fsync of a file or directory.",
         List.of(new Row<>(Labels.EMPTY, monitor)),
         BrokerMonitor::fsyncs);
+    writeJournals(out, monitor.journals());
     out.gauge(
         "tidelog_durability_replicas",
         "Replicas on this broker, by the durability that is in effect.",
@@ -47,6 +51,40 @@ final class StorageFamilies {
         "tidelog_compaction_uncleanable_partitions",
         "Partitions that cannot be compacted until they are repaired.",
         backlog.uncleanablePartitions());
+  }
+
+  private static void writeJournals(Exposition out, Map<Path, JournalCounts> journals)
+      throws IOException {
+    List<Row<JournalCounts>> rows =
+        journals.entrySet().stream()
+            .map(each ->
+                new Row<>(Labels.of("directory", each.getKey().toString()), each.getValue()))
+            .toList();
+    out.counter(
+        "tidelog_journal_rounds_total",
+        "Syncs of the journal that made records durable.",
+        rows,
+        JournalCounts::rounds);
+    out.counter(
+        "tidelog_journal_logs_total",
+        "Partitions in those rounds. Divided by the rounds, it is how many share a sync.",
+        rows,
+        JournalCounts::tails);
+    out.counter(
+        "tidelog_journal_bytes_total",
+        "Size of the batches in those rounds.",
+        rows,
+        JournalCounts::bytes);
+    out.counter(
+        "tidelog_journal_fallbacks_total",
+        "Partitions that waited for a round and were synced alone, for example because the journal was full or had failed.",
+        rows,
+        JournalCounts::fallbacks);
+    out.counter(
+        "tidelog_journal_laps_total",
+        "How often the segments were synced, so that a file of the journal could be reused.",
+        rows,
+        JournalCounts::laps);
   }
 
   private static void writeDirectories(Exposition out, List<DirectoryStats> directories)

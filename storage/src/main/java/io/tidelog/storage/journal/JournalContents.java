@@ -51,10 +51,10 @@ public final class JournalContents {
 
   /** Empty if the directory has no journal, and should have none. */
   public static Optional<JournalContents> read(JournalFiles files) throws IOException {
-    Optional<String> id = files.markedId();
-    if (files.isUnused() || (id.isEmpty() && !files.hasFile())) {
+    if (files.isUnused() || !files.exist()) {
       return Optional.empty();
     }
+    Optional<String> id = files.markedId();
     JournalContents contents = new JournalContents(files);
     contents.damage =
         id.isPresent()

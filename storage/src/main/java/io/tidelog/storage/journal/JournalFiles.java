@@ -24,9 +24,39 @@ public record JournalFiles(Disk disk, Path directory) {
   /** What the names of all its files begin with. */
   public static final String PREFIX = "sync-journal.";
 
+  /** What the names of the files of a damaged journal end with, after it has ended. */
+  public static final String KEPT_SUFFIX = ".cut";
+
   static final List<String> NAMES = List.of(PREFIX + "a", PREFIX + "b");
 
   private static final String UNUSED = PREFIX + "unused";
+
+  /** Whether a file of a data directory is, or was, part of a journal. */
+  public static boolean isName(String name) {
+    return NAMES.contains(name) || name.equals(UNUSED) || isKept(name);
+  }
+
+  public static boolean isKept(String name) {
+    return name.startsWith(PREFIX) && name.endsWith(KEPT_SUFFIX);
+  }
+
+  /** The file that stands for the journal in messages. */
+  public static Path firstIn(Path directory) {
+    return directory.resolve(NAMES.getFirst());
+  }
+
+  /** Whether anything is left of a journal: a file, or its id in {@code meta.properties}. */
+  public boolean exist() {
+    return hasFile() || isUnused() || isMarked();
+  }
+
+  private boolean isMarked() {
+    try {
+      return markedId().isPresent();
+    } catch (IOException _) {
+      return false; // Whoever needs that file reports it.
+    }
+  }
 
   Path path(int file) {
     return directory.resolve(NAMES.get(file));
@@ -83,6 +113,15 @@ public record JournalFiles(Disk disk, Path directory) {
     }
   }
 
+  /** Durably removes a journal whose entries nobody needs, and its id if its files are gone. */
+  public void remove() throws IOException {
+    end();
+    removeIfUnused();
+    if (isMarked()) {
+      mark(Optional.empty());
+    }
+  }
+
   /** Removes what a journal that has ended has left. This needs a little free space. */
   public void removeIfUnused() throws IOException {
     if (!isUnused()) {
@@ -101,7 +140,7 @@ public record JournalFiles(Disk disk, Path directory) {
   }
 
   /** Ends a journal that could not be replayed, and keeps its files under other names. */
-  void setAside(String suffix) throws IOException {
+  public void setAside(String suffix) throws IOException {
     for (int file = 0; file < NAMES.size(); file++) {
       if (disk.exists(path(file))) {
         rename(path(file), directory.resolve(NAMES.get(file) + suffix));

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class JournalReplay {
   private final Map<TopicPartition, Long> ends = new HashMap<>();
   private final SortedSet<TopicPartition> restored = new TreeSet<>();
   private final SortedMap<TopicPartition, String> conflicts = new TreeMap<>();
+  private final Set<TopicPartition> withoutSegment = new HashSet<>();
   private final Set<Path> segments = new LinkedHashSet<>();
   private final Map<Place, List<Batches>> step = new LinkedHashMap<>();
   private int stepBytes;
@@ -85,14 +87,25 @@ public final class JournalReplay {
     try (ParallelWork work =
         ParallelWork.start(platform, Math.min(threads, replay.segments.size()))) {
       for (Path segment : replay.segments) {
-        work.add(() -> {
-          try (DiskFile file = files.disk().open(segment)) {
-            file.sync();
-          }
-        });
+        work.add(() -> replay.sync(segment));
       }
     }
     return replay;
+  }
+
+  /** The same on the caller's thread. */
+  public static JournalReplay run(JournalFiles files) throws IOException {
+    JournalReplay replay = new JournalReplay(files, Mode.WRITE);
+    for (Path segment : replay.segments) {
+      replay.sync(segment);
+    }
+    return replay;
+  }
+
+  private void sync(Path segment) throws IOException {
+    try (DiskFile file = disk.open(segment)) {
+      file.sync();
+    }
   }
 
   /** Whether the directory has a journal, or should have one. */
@@ -113,6 +126,11 @@ public final class JournalReplay {
   /** The logs whose entries do not fit their segments, each with the reason. */
   public SortedMap<TopicPartition, String> conflicts() {
     return Collections.unmodifiableSortedMap(conflicts);
+  }
+
+  /** Whether a log has entries for a segment that is gone. */
+  public boolean lacksSegment(TopicPartition partition) {
+    return withoutSegment.contains(partition);
   }
 
   /** The offset that a log has reached by its entries; 0 if it has none. */
@@ -143,10 +161,7 @@ public final class JournalReplay {
   private void applyStep(Mode mode) throws IOException {
     for (Map.Entry<Place, List<Batches>> entries : step.entrySet()) {
       Place place = entries.getKey();
-      ByteBuffer last = entries.getValue().getLast().bytes();
-      for (int at = 0; at < last.limit(); at += RecordBatch.at(last, at).sizeBytes()) {
-        ends.merge(place.partition(), RecordBatch.at(last, at).nextOffset(), Math::max);
-      }
+      ends.merge(place.partition(), entries.getValue().getLast().nextOffset(), Math::max);
       try {
         if (!conflicts.containsKey(place.partition())) {
           apply(place, entries.getValue(), mode);
@@ -172,6 +187,7 @@ public final class JournalReplay {
     Path folder = files.directory().resolve(place.partition().folderName());
     Path segment = SegmentFiles.path(folder, place.baseOffset(), SegmentFiles.LOG);
     if (!disk.exists(segment)) {
+      withoutSegment.add(place.partition());
       return;
     }
     requireTopic(folder, place.topicId());

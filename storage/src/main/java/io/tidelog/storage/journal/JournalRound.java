@@ -2,6 +2,7 @@ package io.tidelog.storage.journal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.tidelog.record.Layout;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.ids.TopicId;
 import io.tidelog.storage.ids.TopicPartition;
@@ -36,8 +37,20 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record JournalRound(Header header, List<Entry> entries) {
-  static final int BLOCK_BYTES = 4096;
-  static final int HEADER_BYTES = 44;
+  public static final int BLOCK_BYTES = 4096;
+
+  public static final Layout HEADER =
+      Layout.empty()
+          .then("magic", 4)
+          .then("crc", 4)
+          .then("length", 4)
+          .then("journalId", 8)
+          .then("sequence", 8)
+          .then("oldest", 8)
+          .then("bytesOfA", 4)
+          .then("bytesOfB", 4);
+
+  static final int HEADER_BYTES = HEADER.sizeBytes();
   static final int MAX_BYTES = 2 << 20;
 
   /** An entry without its batches, with the longest topic name. */
@@ -54,6 +67,12 @@ public record JournalRound(Header header, List<Entry> entries) {
   /** What a round says about one log. */
   public sealed interface Entry {
     TopicPartition partition();
+
+    /** Its size in the round. */
+    default int sizeBytes() {
+      int nameBytes = 1 + partition().topic().length() + 4 + 4;
+      return nameBytes + (this instanceof Batches batches ? 16 + 8 + 4 + batches.bytes.limit() : 0);
+    }
   }
 
   /** The log's segments have all its earlier entries, and may change from now on. */
@@ -65,10 +84,24 @@ public record JournalRound(Header header, List<Entry> entries) {
     public TopicPartition partition() {
       return place.partition;
     }
+
+    /** The offset after the last batch. */
+    public long nextOffset() {
+      long next = 0;
+      for (int at = 0; at < bytes.limit(); at += RecordBatch.at(bytes, at).sizeBytes()) {
+        next = Math.max(next, RecordBatch.at(bytes, at).nextOffset());
+      }
+      return next;
+    }
   }
 
   /** A segment of a log. */
   public record Place(TopicPartition partition, TopicId topicId, long baseOffset) {}
+
+  /** Its size in the file. */
+  public int paddedBytes() {
+    return padded(HEADER_BYTES + entries.stream().mapToInt(Entry::sizeBytes).sum());
+  }
 
   // ---- Writing
 

@@ -85,6 +85,7 @@ public record ByteExplanation(
       case LOG, METADATA_SNAPSHOT -> LogBytes.at(file, (int) position);
       case OFFSET_INDEX, TIME_INDEX, TXN_INDEX, PRODUCER_SNAPSHOT ->
           EntryBytes.at(file, kind, position);
+      case JOURNAL -> JournalBytes.at(file, position);
       default -> TextBytes.at(file, kind, position);
     };
   }

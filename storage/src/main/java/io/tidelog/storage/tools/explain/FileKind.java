@@ -5,6 +5,7 @@ import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
+import io.tidelog.storage.journal.JournalFiles;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.regex.Matcher;
@@ -26,6 +27,7 @@ public enum FileKind {
   OFFSETS("offset checkpoint"),
   META_PROPERTIES("cluster and node id"),
   CLEAN_STOP("clean shutdown marker"),
+  JOURNAL("journal"),
   OTHER("unknown format");
 
   private static final Pattern SEGMENT_FILE =
@@ -65,6 +67,9 @@ public enum FileKind {
   }
 
   private static FileKind ofName(String name) {
+    if (JournalFiles.isName(name)) {
+      return JOURNAL;
+    }
     boolean isOffsets =
         Arrays.stream(OffsetCheckpoint.Kind.values())
             .anyMatch(kind -> kind.fileName().equals(name));

@@ -8,8 +8,8 @@
  * io.tidelog.storage.tools.explain.RetentionExplanation}.
  *
  * <p>Uses: disk, record, record.compress, storage.checkpoint, storage.compaction, storage.config,
- * storage.ids, storage.producer, storage.readonly, storage.recovery, storage.retention,
- * storage.scan, storage.segment, storage.text, storage.view.
+ * storage.ids, storage.journal, storage.producer, storage.readonly, storage.recovery,
+ * storage.retention, storage.scan, storage.segment, storage.text, storage.view.
  *
  * <p>Threads: one for each question.
  */

@@ -1,6 +1,7 @@
 package io.tidelog.storage.tools.repair;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.DryRunFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

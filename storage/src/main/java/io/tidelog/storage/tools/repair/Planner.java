@@ -14,6 +14,7 @@ import io.tidelog.storage.recovery.RecoveryRules;
 import io.tidelog.storage.recovery.SavedOffsets;
 import io.tidelog.storage.tools.verify.Finding;
 import io.tidelog.storage.tools.verify.FindingKind;
+import io.tidelog.storage.tools.verify.JournalCheck;
 import io.tidelog.storage.tools.verify.Severity;
 import io.tidelog.storage.tools.verify.TieredLogs;
 import io.tidelog.storage.tools.verify.TopicCatalog;
@@ -84,6 +85,16 @@ final class Planner {
     }
     topics = topics();
     Map<TopicPartition, Target> targets = targets();
+    Optional<JournalCheck> journal;
+    try {
+      journal = JournalCheck.of(disk, directory);
+    } catch (IOException unreadable) { // Any step might change bytes that its entries continue.
+      return new Repair.Plan(List.of(), List.of(JournalCheck.unreadable(directory, unreadable)));
+    }
+    if (journal.isPresent()) {
+      return new Repair.Plan(
+          new JournalRepair(disk, directory, clock).steps(journal.get(), targets), List.of());
+    }
     List<Finding> findings;
     try {
       findings = new ArrayList<>(Verifier.verify(disk, directory, options).findings());

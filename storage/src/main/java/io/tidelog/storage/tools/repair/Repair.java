@@ -3,6 +3,7 @@ package io.tidelog.storage.tools.repair;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.disk.DryRunDisk;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
@@ -26,7 +27,7 @@ import java.util.function.Consumer;
  *
  * <p>{@link #plan} runs the same rounds as {@link #apply} on an in-memory view of the directory.
  *
- * <p>The power can fail during a repair too, so a repair keeps no journal and can be repeated. What
+ * <p>The power can fail during a repair too, so a repair keeps no state and can be repeated. What
  * it truncates or replaces is first copied to a directory beside the data directory, because Kafka
  * rejects unknown directories inside it.
  */
@@ -187,7 +188,7 @@ public final class Repair {
           planner(locked),
           step -> {
             listener.accept(step);
-            if (hasReplicas) {
+            if (hasReplicas && !step.isOfJournal()) {
               new ReplicaLosses(locked, directory).recordBefore(step);
             }
             step.work().run(copies);

@@ -19,6 +19,10 @@ public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lo
 
   /** The types of step, in the order in which they run for a partition. */
   public enum Kind {
+    /** Writes the records of the journal to their segments, and syncs them. */
+    REPLAY_JOURNAL,
+    /** Removes the journal, or keeps a damaged one under other names. */
+    END_JOURNAL,
     /** Deletes a file that an interrupted operation left. */
     REMOVE_LEFTOVER,
     /** Completes or rolls back an interrupted compaction, as startup does. */
@@ -68,6 +72,11 @@ public record RepairStep(Kind kind, Path file, String does, List<OffsetRange> lo
   /** Whether it removes bytes whose offsets no file records, so that {@link #lost} omits them. */
   public boolean hasUnknownLoss() {
     return does.contains(UNKNOWN_LOSS);
+  }
+
+  /** Whether it only does what startup does after every crash, so that nothing was damaged. */
+  public boolean isOfJournal() {
+    return kind == Kind.REPLAY_JOURNAL || kind == Kind.END_JOURNAL;
   }
 
   RepairStep withUnknownLoss() {

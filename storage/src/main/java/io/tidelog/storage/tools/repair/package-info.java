@@ -8,8 +8,8 @@
  * io.tidelog.storage.tools.repair.SegmentRepair}.
  *
  * <p>Uses: disk, record, storage.checkpoint, storage.config, storage.epoch, storage.filecache,
- * storage.ids, storage.loss, storage.producer, storage.recovery, storage.scan, storage.segment,
- * storage.tools.verify, storage.txn.
+ * storage.ids, storage.journal, storage.loss, storage.producer, storage.recovery, storage.scan,
+ * storage.segment, storage.tools.verify, storage.txn.
  *
  * <p>Threads: one, which holds the directory's lock while it changes files.
  */

@@ -10,6 +10,7 @@ import io.tidelog.storage.checkpoint.PartitionFiles;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.PendingTopics;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.JournalFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -72,6 +73,8 @@ final class DirectoryCheck {
       lookAt(folder.get(), path);
     } else if (name.equals(BOOTSTRAP)) {
       report(FindingKind.NOT_CHECKED, path, "KRaft bootstrap metadata", "any contents");
+    } else if (JournalFiles.isKept(name)) {
+      report(FindingKind.CUT_COPY, path, "a file of a damaged journal", "no such file");
     } else if (isOwnTemporary(name)) {
       report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
     } else if (!DirectoryFiles.has(name)) {

@@ -9,6 +9,7 @@ import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.checkpoint.PendingTopics;
 import io.tidelog.storage.checkpoint.SnapshotMarker;
 import io.tidelog.storage.checkpoint.SyncedDecisions;
+import io.tidelog.storage.journal.JournalFiles;
 import java.util.Arrays;
 import java.util.Set;
 
@@ -46,6 +47,7 @@ public final class DirectoryFiles {
 
   public static boolean has(String name) {
     return NAMES.contains(name)
+        || JournalFiles.isName(name)
         || Arrays.stream(Kind.values()).anyMatch(kind -> kind.fileName().equals(name));
   }
 }

@@ -1,13 +1,13 @@
 package io.tidelog.storage.tools.verify;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskLockedException;
 import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.checkpoint.PendingTopics;
 import io.tidelog.storage.checkpoint.SnapshotMarker;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.recovery.KnownState;
 import io.tidelog.storage.recovery.RecoveryRules;
 import io.tidelog.storage.recovery.SavedOffsets;
@@ -29,7 +29,6 @@ record DirectoryState(
     Optional<SavedOffsets> saved,
     Optional<TopicCatalog> topics,
     Set<TopicPartition> pending) {
-  private static final String LOCK = ".lock";
 
   /** Whether a directory has a file that only data directories have. */
   static boolean isDataDirectory(Disk disk, Path directory) {
@@ -73,26 +72,10 @@ record DirectoryState(
   }
 
   private static Stop stop(Disk disk, Path directory) {
-    if (isInUse(disk, directory)) {
+    if (LeftJournal.isInUse(disk, directory)) {
       return Stop.RUNNING;
     }
     return new CleanShutdownMarker(disk, directory).exists() ? Stop.CLEAN : Stop.CRASHED;
-  }
-
-  /** Whether a broker uses a data directory. */
-  static boolean isInUse(Disk disk, Path directory) {
-    Path lock = directory.resolve(LOCK);
-    if (!disk.exists(lock)) {
-      return false;
-    }
-    try {
-      disk.lock(lock).close();
-      return false;
-    } catch (DiskLockedException used) {
-      return true;
-    } catch (IOException notOurs) {
-      return false;
-    }
   }
 
   /** A partition's offset in a checkpoint; empty if it has no entry or the file is unreadable. */

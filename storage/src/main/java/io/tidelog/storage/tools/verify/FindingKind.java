@@ -383,7 +383,19 @@ public enum FindingKind {
   SNAPSHOT_UNFINISHED(
       Severity.DAMAGE,
       "the library has not finished this snapshot, so logs and records may be missing",
-      "unless it is still being written, delete the directory and take another snapshot");
+      "unless it is still being written, delete the directory and take another snapshot"),
+  JOURNAL_LEFT(
+      Severity.NOTE,
+      "a crash left the journal, and the segments have all its records",
+      "none for Tidelog; start and stop it, or run tidelog repair, before you start Kafka on this directory"),
+  JOURNAL_NOT_REPLAYED(
+      Severity.WARNING,
+      "after a power cut, only the journal has some acknowledged records; the logs were checked with them",
+      "start the broker, or run tidelog repair; do not copy the partitions without the journal"),
+  JOURNAL_DAMAGED(
+      Severity.DAMAGE,
+      "the journal is corrupt, missing, foreign or does not fit a log, so logs may lack their last acknowledged records",
+      "put the journal back if it was moved; otherwise start the broker, and health names the logs");
 
   private final Severity severity;
   private final String meaning;

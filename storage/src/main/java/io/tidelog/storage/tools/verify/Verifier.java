@@ -5,10 +5,12 @@ import io.tidelog.disk.ReadOnlyDisk;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.journal.LeftJournal;
 import io.tidelog.storage.recovery.PartitionDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,8 @@ public final class Verifier {
   private final AgreementCheck agreement;
   private final List<PartitionContext> partitions = new ArrayList<>();
   private final Set<Path> folders = new HashSet<>();
+  private final Map<Path, Optional<JournalCheck>> journals = new HashMap<>();
+  private final Set<Finding> journalFindings = new HashSet<>();
   private Optional<TopicCatalog> topics = Optional.empty();
 
   private Verifier(Disk disk, VerifyOptions options) {
@@ -72,7 +76,7 @@ public final class Verifier {
     try {
       topics = options.topics().read(disk, around);
     } catch (LostMetadataException lost) {
-      boolean isChanging = DirectoryState.isInUse(disk, lost.folder().getParent());
+      boolean isChanging = LeftJournal.isInUse(disk, lost.folder().getParent());
       reportMetadata(
           isChanging ? FindingKind.TOPICS_UNKNOWN : FindingKind.METADATA_LOST,
           lost.folder(),
@@ -95,10 +99,9 @@ public final class Verifier {
             Finding.of(
                 FindingKind.IN_USE, directory, 0, "a lock held by another process", "no lock"));
       }
-      Optional.ofNullable(directory.toAbsolutePath().normalize().getParent())
-          .flatMap(parent -> UnfinishedSnapshot.in(disk, parent))
-          .ifPresent(findings::add);
-      add(partition.get(), directory, around);
+      Path parent = directory.toAbsolutePath().normalize().getParent();
+      UnfinishedSnapshot.in(disk, parent).ifPresent(findings::add);
+      add(partition.get(), directory, around, checkJournal(parent, around, partition));
       return;
     }
     // A data directory can have a partition's name, as node-1 has.
@@ -111,19 +114,45 @@ public final class Verifier {
     DirectoryState state = DirectoryState.read(disk, directory, topics);
     agreement.addDirectory(directory, state);
     Map<TopicPartition, Path> folders = new DirectoryCheck(disk, directory, state, findings).run();
+    Optional<JournalCheck> journal = checkJournal(directory, state, Optional.empty());
     for (Map.Entry<TopicPartition, Path> folder : folders.entrySet()) {
-      add(folder.getKey(), folder.getValue(), state);
+      add(folder.getKey(), folder.getValue(), state, journal);
+    }
+  }
+
+  /** Reads each journal once, however many of its partitions are given. */
+  private Optional<JournalCheck> checkJournal(
+      Path directory, DirectoryState state, Optional<TopicPartition> only) {
+    Optional<JournalCheck> journal =
+        journals.computeIfAbsent(
+            directory.toAbsolutePath().normalize(),
+            _ -> state.stop() == Stop.RUNNING ? Optional.empty() : readJournal(directory));
+    journal.stream()
+        .flatMap(check -> check.findings(only).stream())
+        .filter(journalFindings::add)
+        .forEach(findings::add);
+    return journal;
+  }
+
+  private Optional<JournalCheck> readJournal(Path directory) {
+    try {
+      return JournalCheck.of(disk, directory);
+    } catch (IOException unreadable) {
+      findings.add(JournalCheck.unreadable(directory, unreadable));
+      return Optional.empty();
     }
   }
 
   /** A partition that is given both directly and through its data directory is checked once. */
-  private void add(TopicPartition partition, Path folder, DirectoryState state) {
+  private void add(
+      TopicPartition partition, Path folder, DirectoryState state, Optional<JournalCheck> journal) {
     if (!folders.add(folder.toAbsolutePath().normalize())) {
       return;
     }
     try {
-      PartitionDirectory files = PartitionDirectory.snapshot(disk, folder);
-      partitions.add(new PartitionContext(disk, partition, files, state, options));
+      Disk replayed = journal.map(check -> check.diskOf(partition)).orElse(disk);
+      PartitionDirectory files = PartitionDirectory.snapshot(replayed, folder);
+      partitions.add(new PartitionContext(replayed, partition, files, state, options));
     } catch (IOException unreadable) {
       findings.add(Unreadable.finding(folder, unreadable));
     }

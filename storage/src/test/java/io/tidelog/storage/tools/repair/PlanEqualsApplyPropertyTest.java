@@ -2,6 +2,7 @@ package io.tidelog.storage.tools.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.DryRunDisk;
 import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.checkpoint.LossTimes;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;

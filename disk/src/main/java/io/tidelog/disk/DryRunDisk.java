@@ -1,9 +1,5 @@
-package io.tidelog.storage.tools.repair;
+package io.tidelog.disk;
 
-import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.DiskLock;
-import io.tidelog.disk.ReadOnlyDisk;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
@@ -41,7 +37,7 @@ public final class DryRunDisk implements Disk {
   }
 
   /** How many bytes were written so far, and so are held in memory at most. */
-  synchronized long writtenBytes() {
+  public synchronized long writtenBytes() {
     return writtenBytes;
   }
 

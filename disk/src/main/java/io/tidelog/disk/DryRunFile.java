@@ -1,7 +1,5 @@
-package io.tidelog.storage.tools.repair;
+package io.tidelog.disk;
 
-import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +15,7 @@ import java.util.TreeMap;
  * An open file of a {@link DryRunDisk}. Its contents are extents that point into real files or hold
  * written bytes, so splitting a segment of a gigabyte costs no memory.
  */
-final class DryRunFile implements DiskFile {
+public final class DryRunFile implements DiskFile {
   private final DryRunDisk disk;
   private final Disk real;
   private final Path path;
@@ -113,7 +111,7 @@ final class DryRunFile implements DiskFile {
   }
 
   /** Copies a range of another file to the start of this one, by reference. */
-  void copyFrom(DryRunFile other, long from, long to) {
+  public void copyFrom(DryRunFile other, long from, long to) {
     other.contents.between(from, to).forEach(extent -> contents.put(extent.shift(-from)));
   }
 
@@ -158,14 +156,18 @@ final class DryRunFile implements DiskFile {
   }
 
   @Override
-  public void write(ByteBuffer source, long position) {
+  public void write(ByteBuffer source, long position) throws IOException {
     ByteBuffer copy = ByteBuffer.allocate(source.remaining()).put(source).flip();
+    // The replay of a journal writes hundreds of MiB that the files already have.
+    if (position + copy.limit() <= sizeBytes() && map(position, copy.limit()).equals(copy)) {
+      return;
+    }
     disk.countWritten(copy.limit());
     contents.put(new Extent(position, position + copy.limit(), null, copy, 0));
   }
 
   @Override
-  public void write(ByteBuffer[] buffers, long position) {
+  public void write(ByteBuffer[] buffers, long position) throws IOException {
     long at = position;
     for (ByteBuffer buffer : buffers) {
       int length = buffer.remaining();
