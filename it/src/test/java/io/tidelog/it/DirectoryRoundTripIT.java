@@ -1,7 +1,9 @@
 package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,6 +41,8 @@ class DirectoryRoundTripIT {
       List.of(0L, FIRST_MS, FIRST_MS + 15, FIRST_MS + 100_000, Long.MAX_VALUE / 2);
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
   private static final List<String> GROUPS = List.of("classic", "modern", "transacting");
+
+  private static final String JOURNAL = "sync-journal.a";
 
   private static final Map<String, String> KAFKA = kafka();
   private static final Map<String, String> NO_COMPACTION = Map.of("log.cleaner.enable", "false");
@@ -94,6 +98,7 @@ class DirectoryRoundTripIT {
       assertThat(byTidelog.offsets())
           .containsEntry("open-0", "0 to 3")
           .containsEntry("open-0 stable", "to 2");
+      assertThat(data.resolve(JOURNAL)).exists();
       assertThat(tidelog.stop()).isZero();
     }
     kafkasDecodersReadOurs(data);
@@ -112,6 +117,21 @@ class DirectoryRoundTripIT {
 
     try (BrokerProcess tidelog = tidelog(data)) {
       served(tidelog.bootstrap()).assertSame(byTidelog);
+      Awaitility.await()
+          .atMost(60, TimeUnit.SECONDS)
+          .until(() -> {
+            produce(tidelog.bootstrap(), "new", 0, "none", "last");
+            return Files.exists(data.resolve(JOURNAL));
+          });
+      byTidelog = served(tidelog.bootstrap());
+      tidelog.kill();
+    }
+
+    // Kafka would miss the records that only the journal has.
+    assertThatThrownBy(() -> KafkaProcess.start(data, KAFKA).close())
+        .hasMessageContaining("start-and-stop-tidelog-0.9-to-empty-its-journal");
+    try (BrokerProcess tidelog = tidelog(data)) {
+      served(tidelog.bootstrap()).assertSame(byTidelog);
       assertThat(tidelog.stop()).isZero();
     }
   }
@@ -121,6 +141,9 @@ class DirectoryRoundTripIT {
         BrokerProcess.Options.of(data)
             .with(
                 "metadata.log.max.record.bytes.between.snapshots=500",
+                TestDurability.NAME + "=" + TestDurability.UNSET,
+                "tidelog.journal.file.bytes=65536", // It starts at once.
+                "log.flush.offset.checkpoint.interval.ms=3600000", // It stays while it is idle.
                 "tidelog.allow.insecure=true", // Only Kafka heeds the ACL.
                 "log.cleaner.enable=false", // It could run after the test has noted the records.
                 "group.initial.rebalance.delay.ms=0"));
