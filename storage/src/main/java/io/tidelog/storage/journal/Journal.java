@@ -381,7 +381,9 @@ public final class Journal {
     int logs = laps.current().logs.size();
     long lapBytes = Math.max(MIN_LAP_BYTES, LAP_BYTES_PER_LOG * logs);
     boolean hasRoom = out.hasRoom();
-    if (laps.previous().isPresent() || logs == 0 || (hasRoom && out.position() < lapBytes)) {
+    // Without logs, a lap may be new on a disk that has no space, or its entries may be voided.
+    boolean isDue = logs == 0 ? out.isFull() : !hasRoom || out.position() >= lapBytes;
+    if (laps.previous().isPresent() || !isDue) {
       return hasRoom;
     }
     endLap();

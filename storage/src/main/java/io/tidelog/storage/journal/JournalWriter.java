@@ -76,8 +76,12 @@ final class JournalWriter implements Closeable {
 
   /** Whether the current file can take another round. */
   boolean hasRoom() throws IOException {
-    return position + round.capacity() <= maxFileBytes
-        && (position < sizes[file] || disk.usableBytes(directory) > minFreeBytes);
+    return !isFull() && (position < sizes[file] || disk.usableBytes(directory) > minFreeBytes);
+  }
+
+  /** Whether another round could exceed the limit of the current file. */
+  boolean isFull() {
+    return position + round.capacity() > maxFileBytes;
   }
 
   /** Continues at the start of the other file. */
