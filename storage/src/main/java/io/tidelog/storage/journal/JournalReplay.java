@@ -31,6 +31,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -266,6 +267,9 @@ public final class JournalReplay {
     if (found.flip().equals(wanted)) {
       return false;
     }
+    if (!isTorn(found, wanted)) {
+      requireNoBatchAcross(file, run.position());
+    }
     for (int at = 0;
         at + RecordBatch.HEADER_BYTES <= found.limit();
         at += RecordBatch.at(wanted, at).sizeBytes()) {
@@ -277,6 +281,26 @@ public final class JournalReplay {
       }
     }
     return true;
+  }
+
+  /** Whether each byte is the wanted one or zero, as after an ordinary power cut. */
+  private static boolean isTorn(ByteBuffer found, ByteBuffer wanted) {
+    return IntStream.range(0, found.limit())
+        .allMatch(at -> found.get(at) == 0 || found.get(at) == wanted.get(at));
+  }
+
+  /** Reads the headers up to a position: a segment from elsewhere may have other boundaries. */
+  private static void requireNoBatchAcross(DiskFile file, int position) throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+    int at = 0;
+    while (at < position && file.read(header.clear(), at) == header.capacity()) {
+      RecordBatch batch = RecordBatch.at(header.flip(), 0);
+      long end = (long) at + batch.batchLength() + RecordBatch.LOG_OVERHEAD_BYTES;
+      if (end > position && isValid(file, at, batch)) {
+        throw new Conflict("%s has another batch at byte %d".formatted(file.path(), at));
+      }
+      at = end < at + RecordBatch.HEADER_BYTES ? position : (int) Math.min(end, position);
+    }
   }
 
   private static boolean isValid(DiskFile file, int position, RecordBatch header)
