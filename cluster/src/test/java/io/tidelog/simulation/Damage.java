@@ -1,6 +1,7 @@
 package io.tidelog.simulation;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -14,7 +15,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * Changes the files of a broker that is down. It first reads the other replicas' files, to know
+ * Changes the files of a broker, mostly while it is down. It first reads the other replicas' files, to know
  * which records lose their last valid copy.
  */
 final class Damage {
@@ -80,6 +81,37 @@ final class Damage {
       throw new UncheckedIOException(e);
     }
     makeDurable(sim, machine);
+  }
+
+  /** Deletes a sealed segment that is durable, while its broker runs. Returns whether it has. */
+  static boolean loseSegmentInUse(Simulation sim, Machine machine, History partition) {
+    try {
+      return new Damage(sim, machine, partition, Machine.Ending.KILL)
+          .loseSegmentInUse(machine.log(partition));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private boolean loseSegmentInUse(PartitionLog log) throws IOException {
+    long below = Math.min(log.recoveryPoint(), log.view().highWatermark());
+    List<Path> sealed =
+        files.batches.stream()
+            .filter(stored -> stored.batch().nextOffset() < below)
+            .map(ReplicaFiles.Stored::segment)
+            .distinct()
+            .toList();
+    if (sealed.size() < 2 || files.hasFlippedHeader) {
+      return false;
+    }
+    Path segment = events.oneOf(sealed.subList(0, sealed.size() - 1));
+    if (!mayDestroy(stored -> stored.segment().equals(segment), "loses " + segment + " in use")) {
+      return false;
+    }
+    events.count("segment deleted under a running broker");
+    machine.disks.delete(segment);
+    machine.disks.syncDirectory(files.directory);
+    return true;
   }
 
   /** Flips one of the lowest eight bits of a batch's base offset, after a shutdown. */

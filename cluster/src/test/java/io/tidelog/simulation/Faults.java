@@ -366,6 +366,12 @@ final class Faults {
     if (!machine.isServing() || machine.whenDown != null || machine.hadDiskTrouble()) {
       return;
     }
+    if (events.percent(10) && machine.log(partition) != null) {
+      if (suspect(machine) && Damage.loseSegmentInUse(sim, machine, partition)) {
+        damaged.add(machine);
+      }
+      return;
+    }
     // With fsync, a broker takes a damaged tail after a kill for a write that it never confirmed.
     boolean isAfterKill = !sim.scenario.isFsync() && events.percent(15) && victimize(machine);
     if (!suspect(machine)) {
