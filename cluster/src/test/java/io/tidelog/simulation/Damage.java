@@ -15,8 +15,8 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * Changes the files of a broker, mostly while it is down. It first reads the other replicas' files, to know
- * which records lose their last valid copy.
+ * Changes the files of a broker, mostly while it is down. It first reads the other replicas' files,
+ * to know which records lose their last valid copy.
  */
 final class Damage {
 

@@ -31,7 +31,7 @@ class JournalCrashTest {
     return CrashSweep.<Ledger>of(
             (disk, acknowledge) -> {
               disk.keepNoStacks();
-          Script script = new Script(around.apply(disk), role);
+              Script script = new Script(around.apply(disk), role);
               acknowledge.accept(script.ledger);
               script.run(parts);
             })
