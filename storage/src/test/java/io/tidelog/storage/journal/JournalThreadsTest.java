@@ -148,6 +148,7 @@ class JournalThreadsTest {
         }));
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // a tight loop would keep the flush lock from the others
   private void meanwhile(Work work) {
     others.add(
         threads.submit(() -> {
