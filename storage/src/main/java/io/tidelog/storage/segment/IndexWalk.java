@@ -35,7 +35,7 @@ public final class IndexWalk {
   private final EntryKind kind;
   private final long baseOffset;
   private final long sizeBytes;
-  private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES).limit(0);
+  private final ByteBuffer window;
   private long windowAt;
   private long position = -1;
   private long next;
@@ -59,6 +59,7 @@ public final class IndexWalk {
     this.kind = kind;
     this.baseOffset = baseOffset;
     this.sizeBytes = file.sizeBytes();
+    this.window = ByteBuffer.allocate((int) Math.min(WINDOW_BYTES, sizeBytes)).limit(0);
   }
 
   /** A walk over an offset index of the segment with this base offset. */
