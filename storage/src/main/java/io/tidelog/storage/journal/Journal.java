@@ -1,5 +1,6 @@
 package io.tidelog.storage.journal;
 
+import java.util.concurrent.locks.LockSupport;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.journal.JournaledLog.Tail;
@@ -65,6 +66,10 @@ public final class Journal {
   /** Barriers fail until these flushes are done, and there are no rounds to delay. */
   private static final int FLUSHES_AFTER_FAILURE = 32;
 
+  /** A request has ended if no log arrives for so long. */
+  private static final long PAUSE_NS = 200_000;
+
+  private static final long MAX_LINGER_NS = 5_000_000;
   private static final long FIRST_RETRY_MS = 1000;
   private static final long MAX_RETRY_MS = 60_000;
 
@@ -120,6 +125,10 @@ public final class Journal {
 
   @GuardedBy("queueLock")
   private boolean isRunning;
+
+  /** How long a round waits at most while logs keep arriving: half of the last sync. */
+  @GuardedBy("queueLock")
+  private long lingerNs;
 
   @GuardedBy("writeLock")
   private Optional<JournalWriter> writer = Optional.empty();
@@ -188,12 +197,26 @@ public final class Journal {
         busySinceMs = OptionalLong.empty();
         return Optional.empty();
       }
+      awaitRestOfRequest();
       int appends = gathering.await(nanoTime());
       Collected next = new Collected(new ArrayDeque<>(waiting), appends);
       waiting = new LinkedHashSet<>();
       return Optional.of(next);
     } finally {
       queueLock.unlock();
+    }
+  }
+
+  /** The logs of a request arrive one by one, and all but the first would wait for two syncs. */
+  @GuardedBy("queueLock")
+  private void awaitRestOfRequest() {
+    long untilNs = nanoTime() + lingerNs;
+    int seen = 0;
+    while (waiting.size() > seen && untilNs - nanoTime() > PAUSE_NS) {
+      seen = waiting.size();
+      queueLock.unlock();
+      LockSupport.parkNanos(PAUSE_NS);
+      queueLock.lock();
     }
   }
 
@@ -220,6 +243,7 @@ public final class Journal {
     queueLock.lock();
     try {
       gathering.synced(collected.appends, begunNs, nanoTime());
+      lingerNs = outcomes.size() > 1 ? Math.min((nanoTime() - begunNs) / 2, MAX_LINGER_NS) : 0;
     } finally {
       queueLock.unlock();
     }
