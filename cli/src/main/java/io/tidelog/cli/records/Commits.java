@@ -3,10 +3,8 @@ package io.tidelog.cli.records;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -34,7 +32,10 @@ final class Commits {
   /** The first offset that --to has left out. The group's next reader must get that record. */
   private final Map<TopicPartition, Long> postponed = new HashMap<>();
 
-  private final Set<TopicPartition> reported = new HashSet<>();
+  /** A partition of which a record after the postponed one was printed. */
+  private @Nullable TopicPartition repeated;
+
+  private boolean hasReportedRepeats;
   private Printing.@Nullable Batch underWay;
   private long committedAtNs = System.nanoTime();
 
@@ -70,7 +71,12 @@ final class Commits {
       batch.cancel();
       note(batch.written());
       rewind(batch.unwritten());
-      postponed.forEach((partition, offset) -> reportRepeats(batch, partition, offset));
+      if (!hasReportedRepeats && repeated != null) {
+        hasReportedRepeats = true;
+        warnings.print(
+            "the group stays before offset %d of %s, whose timestamp is not before --to; it will get the printed records after such an offset again"
+                .formatted(postponed.get(repeated), repeated));
+      }
     }
   }
 
@@ -88,6 +94,8 @@ final class Commits {
         uncommitted.put(
             partition, new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
         noted = record;
+      } else {
+        repeated = partition;
       }
     }
   }
@@ -102,18 +110,6 @@ final class Commits {
 
   void postpone(ConsumerRecord<byte[], byte[]> record) {
     postponed.putIfAbsent(partitionOf(record), record.offset());
-  }
-
-  private void reportRepeats(Printing.Batch batch, TopicPartition partition, long offset) {
-    if (!reported.contains(partition)
-        && batch.written().stream()
-            .anyMatch(
-                record -> record.offset() > offset && partitionOf(record).equals(partition))) {
-      reported.add(partition);
-      warnings.print(
-          "the group stays before offset %d of %s, whose timestamp is not before --to; it will get the printed records after that offset again"
-              .formatted(offset, partition));
-    }
   }
 
   /** Commits what was printed before another member gets the partitions. */

@@ -341,6 +341,9 @@ public final class ConsumeCommand implements Callable<Integer> {
         reading.join(topics);
       }
       reading.run(printing);
+      if (group != null && !printing.isDone()) {
+        reading.requireTopics(topics);
+      }
     } catch (WakeupException _) {
       // The printing knows of the interrupt.
     }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -132,7 +133,7 @@ final class OpenTransactions {
       while (!unknown.isEmpty() && System.nanoTime() - deadlineNs < 0) {
         var records = reader.poll(Duration.ofMillis(200));
         for (TopicPartition partition : List.copyOf(unknown)) {
-          long end = ends.get(partition);
+          long end = Objects.requireNonNull(ends.get(partition));
           boolean hasWanted =
               records.records(partition).stream()
                   .anyMatch(

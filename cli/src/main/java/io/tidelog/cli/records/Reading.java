@@ -216,6 +216,11 @@ final class Reading {
         });
   }
 
+  /** A group waits for a topic to be created, so a mistyped name looks like an empty topic. */
+  void requireTopics(List<String> topics) {
+    topics.forEach(topic -> partitionsOf(topic, null));
+  }
+
   /** Reads and writes until there is a reason to stop. */
   void run(Printing printing) {
     try {

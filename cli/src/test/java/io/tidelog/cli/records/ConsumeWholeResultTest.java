@@ -301,6 +301,14 @@ class ConsumeWholeResultTest {
   }
 
   @Test
+  void a_group_does_not_take_a_mistyped_topic_for_an_empty_one() {
+    CommandRun run = cli.run("consume %s mistyped -e -g %s".formatted(topic, topic));
+
+    assertThat(run.err()).contains("topic mistyped does not exist");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+  }
+
+  @Test
   void a_filter_fails_on_data_that_it_cannot_decode() {
     cli.ok("{\"valueBase64\":\"AAAAAAcC\"}", "produce --json " + topic);
     String total = "consume " + topic + " --total --filter value.id=1";
