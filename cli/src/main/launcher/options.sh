@@ -142,8 +142,10 @@ start_java() {
         '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02' "${options[@]}")
       ;;
     # Every record soon is garbage. G1 would triple the memory, and full inlining takes a second to compile.
-    produce)
+    produce | consume)
       options=(-XX:FreqInlineSize=60 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6 "${options[@]}")
+      # The records that --latest keeps would pile up in the serial collector's old generation.
+      case " $* " in *' --latest '*) has_small_young='' ;; esac
       if [ -n "$has_small_young" ] && [ -z "${JAVA_TOOL_OPTIONS:-}${JDK_JAVA_OPTIONS:-}${TIDELOG_JAVA_OPTS:-}${_JAVA_OPTIONS:-}" ]; then
         options+=(-XX:-UseG1GC -XX:+UseSerialGC -Xms96m -Xmn48m)
       fi
