@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
@@ -77,7 +78,7 @@ final class CsvRows {
       }
       return cells;
     } catch (UncheckedIOException e) {
-      throw located(e.getCause());
+      throw located(Objects.requireNonNull(e.getCause()));
     } catch (TextInput.NotTextException e) {
       throw located(e);
     } catch (CsvParseException e) {

@@ -401,7 +401,12 @@ final class JsonFormat {
   }
 
   private byte[] toBytes(String field, String value) throws InvalidLineException {
-    return requireUnicode(field, value).getBytes(charset);
+    byte[] bytes = value.getBytes(charset);
+    // Decoding again is several times faster than a look at each character.
+    if (!new String(bytes, charset).equals(value)) {
+      requireUnicode(field, value);
+    }
+    return bytes;
   }
 
   private static String requireUnicode(String field, String value) throws InvalidLineException {

@@ -128,8 +128,8 @@ final class JsonValues {
   /** Passes over the buffered bytes that cannot end a string, and takes the next one. */
   private int takeSpecial() throws IOException, InvalidLineException {
     int stop = at;
-    while (stop < end && buffer[stop] != '"' && buffer[stop] != '\\' && buffer[stop] != '\n') {
-      stop++;
+    while (stop < end - 1 && buffer[stop] != '"' && buffer[stop] != '\n') {
+      stop += buffer[stop] == '\\' && buffer[stop + 1] != '\n' ? 2 : 1;
     }
     column += stop - at;
     at = stop;

@@ -79,6 +79,7 @@ final class Lookahead {
     return followedBy(arrived, in);
   }
 
+  @SuppressWarnings("JdkObsolete") // SequenceInputStream takes nothing else
   private InputStream followedBy(Deque<byte[]> chunks, InputStream rest) {
     InputStream start =
         new SequenceInputStream(

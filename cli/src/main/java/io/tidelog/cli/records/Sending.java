@@ -173,7 +173,7 @@ final class Sending implements AutoCloseable {
             .formatted(place, partition, topic, target.partitionCount());
     if (target.isNew()) {
       try {
-        target = target.grownTo(Math.max(partition, partition + 1), admin);
+        target = target.grownTo(Math.clamp(partition + 1L, 1, Integer.MAX_VALUE), admin);
         hasGrown = true;
         return;
       } catch (KafkaException e) {
