@@ -1,6 +1,5 @@
 package io.tidelog.storage.journal;
 
-import java.util.concurrent.locks.LockSupport;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.journal.JournaledLog.Tail;
@@ -22,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.NullMarked;
 
