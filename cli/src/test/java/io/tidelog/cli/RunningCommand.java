@@ -50,17 +50,25 @@ public final class RunningCommand implements AutoCloseable {
             out,
             new PrintStream(err, true, StandardCharsets.UTF_8),
             Streams.ErrorOutput.REDIRECTED);
+    int code;
     try (out) {
-      exitCode.complete(Tidelog.run(streams, stop::set, args));
+      code = Tidelog.run(streams, stop::set, args);
     } catch (Throwable e) {
       exitCode.completeExceptionally(e);
       throw e;
     }
+    exitCode.complete(code);
   }
 
   /** The next line of its output; null if it has ended. */
   public String nextLine() throws IOException {
-    return out.readLine();
+    try {
+      return out.readLine();
+    } catch (IOException _) {
+      // The pipe fails if its last writer, such as consume's printer, ends before it is closed.
+      exitCode();
+      return out.readLine();
+    }
   }
 
   /** Asks it to stop. */
