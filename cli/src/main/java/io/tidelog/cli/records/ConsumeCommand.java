@@ -265,11 +265,12 @@ public final class ConsumeCommand implements Callable<Integer> {
         new Reading.Until(start, end, exitAtEnd || ((isLatest || isTotal) && !endsAtTime));
     Printing.Limits limits = new Printing.Limits(count == null ? Long.MAX_VALUE : count, idleMs());
     boolean isDecoded = decode != null ? decode : streams.isOutTerminal() || schemas.isGiven();
-    RecordFormat recordFormat =
-        recordFormat(new Display(nullText, streams.isOutTerminal(), isDecoded || isCsv()));
     Predicate<Consumed> filter = filters.isEmpty() ? record -> true : RecordFilter.of(filters);
     try (Progress progress = Progress.ofOutput(streams, "records")) {
       Warnings warnings = new Warnings("consume", streams, progress);
+      RecordFormat recordFormat =
+          recordFormat(
+              new Display(nullText, streams.isOutTerminal(), isDecoded || isCsv()), warnings);
       // On a terminal the reason is printed with the record, unless that is not shown whole.
       boolean showsReasons =
           streams.isOutTerminal() && filters.isEmpty() && template == null && !isCsv();
@@ -514,12 +515,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     return csv || "csv".equals(format);
   }
 
-  private RecordFormat recordFormat(Display display) {
+  private RecordFormat recordFormat(Display display, Warnings warnings) {
     if (isTotal) {
       return RecordFormat.total(streams.out());
     } else if (isCsv()) {
       String columns = fields == null ? CsvOutput.DEFAULT_FIELDS : fields;
-      return new CsvOutput(streams.out(), display, columns, keepsFormulas);
+      return new CsvOutput(streams.out(), display, columns, keepsFormulas, warnings);
     } else if (template != null) {
       return new Template(streams.out(), display, template);
     }

@@ -9,6 +9,7 @@ import io.tidelog.cli.terminal.CommandException;
 import java.io.PrintStream;
 import java.io.StringWriter;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
@@ -32,17 +33,24 @@ final class CsvOutput implements RecordFormat {
 
   private final PrintStream out;
   private final boolean keepsFormulas;
+  private final String nullText;
+  private final Warnings warnings;
+  private final List<String> names;
+  private final BitSet filledColumns = new BitSet();
   private final List<Function<Consumed, byte[]>> columns;
   private final StringWriter pending = new StringWriter();
   private final CsvWriter csv;
 
-  CsvOutput(PrintStream out, Display display, String fields, boolean keepsFormulas) {
-    List<String> names =
+  CsvOutput(
+      PrintStream out, Display display, String fields, boolean keepsFormulas, Warnings warnings) {
+    this.names =
         FIELD.matcher(fields).results().map(MatchResult::group).map(String::strip).toList();
     if (names.isEmpty()) {
       throw CommandException.usage("--fields is empty, expected a list such as key,value.status");
     }
     this.out = out;
+    this.nullText = display.nullText();
+    this.warnings = warnings;
     this.keepsFormulas = keepsFormulas;
     this.columns =
         names.stream()
@@ -68,7 +76,13 @@ final class CsvOutput implements RecordFormat {
   @Override
   public void write(Consumed record) {
     List<String> cells = new ArrayList<>(columns.size());
-    columns.forEach(column -> cells.add(asText(new String(column.apply(record), UTF_8))));
+    for (int i = 0; i < columns.size(); i++) {
+      String cell = new String(columns.get(i).apply(record), UTF_8);
+      if (!cell.equals(nullText)) {
+        filledColumns.set(i);
+      }
+      cells.add(asText(cell));
+    }
     csv.writeRecord(cells);
     writePending();
   }
@@ -76,6 +90,12 @@ final class CsvOutput implements RecordFormat {
   @Override
   public void finish(long count) {
     writePending();
+    for (int i = 0; i < names.size() && count > 0; i++) {
+      // Only the records can show that a path is mistyped.
+      if (!filledColumns.get(i) && names.get(i).matches(".*[.\\[].*")) {
+        warnings.print("warning: %s is missing or empty in every record".formatted(names.get(i)));
+      }
+    }
   }
 
   /** The header waits for the first row, so that a command that cannot read prints nothing. */

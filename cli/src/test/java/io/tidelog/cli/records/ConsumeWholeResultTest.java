@@ -364,6 +364,8 @@ class ConsumeWholeResultTest {
             """);
     assertThat(cli.ok(consume + "value.n.m --keep-formulas")).isEqualTo("n.m\n@SUM(A1)\n\"\"\n");
     assertThat(cli.ok(consume + "key --from end")).isEqualTo("key\n");
+    assertThat(cli.run(consume + "value.n.m,value.typo").err())
+        .isEqualTo("tidelog consume: warning: value.typo is missing or empty in every record\n");
     assertThat(cli.run(consume + "ofset").err()).contains("did you mean offset?");
   }
 }
