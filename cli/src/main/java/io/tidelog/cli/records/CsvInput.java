@@ -82,13 +82,26 @@ final class CsvInput implements RecordInput {
         rules.leftOut().accept("empty rows");
       } else if (header.isEmpty()) {
         readHeader(cells);
-      } else if (cells.size() > 1 && cells.equals(header)) {
+      } else if (isHeaderAgain(cells)) {
         rules.leftOut().accept("repeated headers");
       } else {
         return record(cells);
       }
     }
     return null;
+  }
+
+  /**
+   * Each of several joined files may start with a byte order mark, which hides a quote after it.
+   */
+  private boolean isHeaderAgain(List<String> cells) {
+    String first = cells.getFirst();
+    if (!first.startsWith("\ufeff")) {
+      return cells.size() > 1 && cells.equals(header);
+    }
+    String name = header.getFirst();
+    return (first.equals("\ufeff" + name) || first.equals("\ufeff\"" + name + '"'))
+        && cells.subList(1, cells.size()).equals(header.subList(1, header.size()));
   }
 
   private static boolean isBlank(List<String> cells) {
@@ -142,7 +155,9 @@ final class CsvInput implements RecordInput {
             "quote a cell that contains the separator");
       }
     }
-    if (cells.size() < header.size() && !rules.isRaw()) {
+    if (cells.size() < header.size()
+        && !isBlank(header.subList(cells.size(), header.size()))
+        && !rules.isRaw()) {
       throw misfit(
           "has %d of the %d cells that the header in line %d has"
               .formatted(cells.size(), header.size(), headerLine),

@@ -12,12 +12,17 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class MisreadLines {
   private static final int MAX_HEADER_BYTES = 1_024;
+  private static final String SEPARATORS = ",;\t";
   private static final String NAME = "\"?[A-Za-z_][\\w .()-]*+\"?";
   private static final Pattern HEADER =
       Pattern.compile("(?:\u00ef\u00bb\u00bf)?" + NAME + "(?:[,;\t]" + NAME + ")++\r?");
 
   private final boolean isNamedCsv;
   private final boolean splitsCells;
+
+  /** The key separator if it separates cells, or else all that do. */
+  private final String separators;
+
   private boolean hasHeader;
 
   /**
@@ -26,7 +31,10 @@ final class MisreadLines {
   MisreadLines(String file, byte @Nullable [] keySeparator) {
     this.isNamedCsv = file.toLowerCase(Locale.ROOT).endsWith(".csv");
     this.splitsCells =
-        keySeparator != null && keySeparator.length == 1 && isSeparator(keySeparator[0]);
+        keySeparator != null
+            && keySeparator.length == 1
+            && SEPARATORS.indexOf(keySeparator[0]) >= 0;
+    this.separators = splitsCells ? Character.toString(keySeparator[0]) : SEPARATORS;
   }
 
   /**
@@ -50,7 +58,11 @@ final class MisreadLines {
   Optional<String> brokenQuotes(byte[] line, boolean isKeyJson) {
     if (!isNamedCsv && !hasHeader && !splitsCells) {
       return Optional.empty();
-    } else if (splitsCells && !isKeyJson && line.length > 0 && line[0] == '"') {
+    } else if (splitsCells
+        && !isKeyJson
+        && line.length > 0
+        && line[0] == '"'
+        && !hasJsonValue(line)) {
       return Optional.of("has a key in CSV quotes, which would be stored with them");
     }
     return endsInQuotedCell(line)
@@ -58,7 +70,17 @@ final class MisreadLines {
         : Optional.empty();
   }
 
-  private static boolean endsInQuotedCell(byte[] line) {
+  /** CSV would quote the JSON too, so the key before it is a JSON string. */
+  private boolean hasJsonValue(byte[] line) {
+    for (int i = 1; i + 1 < line.length; i++) {
+      if (isSeparator(line[i])) {
+        return line[i - 1] == '"' && (line[i + 1] == '{' || line[i + 1] == '[');
+      }
+    }
+    return false;
+  }
+
+  private boolean endsInQuotedCell(byte[] line) {
     boolean isOpen = false;
     boolean mayOpen = true;
     for (byte b : line) {
@@ -74,8 +96,8 @@ final class MisreadLines {
     return isOpen;
   }
 
-  private static boolean isSeparator(byte b) {
-    return b == ',' || b == ';' || b == '\t';
+  private boolean isSeparator(byte b) {
+    return separators.indexOf(b) >= 0;
   }
 
   /** Whether a key is the start of a JSON object that the separator has split. */

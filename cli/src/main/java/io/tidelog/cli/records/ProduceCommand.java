@@ -453,32 +453,67 @@ public final class ProduceCommand implements Callable<Integer> {
   }
 
   /** What an input needs of the topic. A place is null if no record has that need. */
-  private record Demands(int partition, Place ofPartition, long sizeBytes, Place ofSize) {
-    void requireOf(Sending sending) {
-      if (ofSize != null) {
-        sending.requireFit(sizeBytes, ofSize);
+  private final class Demands {
+    private final Most partitions = new Most();
+    private final Most sizeBytes = new Most();
+    private final Most timestamps = new Most();
+    private final Most negatedTimestamps = new Most();
+    private Place keyless;
+
+    void add(Input record, Place place) {
+      sizeBytes.add(record.sizeBytes(), place);
+      if (keepsPartition(record)) {
+        partitions.add(record.partition(), place);
       }
-      if (ofPartition != null) {
-        sending.requirePartition(partition, ofPartition);
+      if (checksTimestamps()) {
+        timestamps.add(record.timestamp(), place);
+        negatedTimestamps.add(-record.timestamp(), place);
+      }
+      if (keyless == null && isKeyless(record)) {
+        keyless = place;
+      }
+    }
+
+    void requireOf(Sending sending) {
+      if (sizeBytes.place != null) {
+        sending.requireFit(sizeBytes.value, sizeBytes.place);
+      }
+      if (keyless != null) {
+        sending.requireNoKeyNeeded(keyless);
+      }
+      if (timestamps.place != null) {
+        sending.requireKept(timestamps.value, clock.millis(), timestamps.place);
+        sending.requireKept(-negatedTimestamps.value, clock.millis(), negatedTimestamps.place);
+      }
+      if (partitions.place != null) {
+        sending.requirePartition((int) partitions.value, partitions.place);
+      }
+    }
+  }
+
+  /** The largest of some numbers, and the first record that has it. */
+  private static final class Most {
+    private long value = Long.MIN_VALUE;
+    private Place place;
+
+    void add(long candidate, Place ofCandidate) {
+      if (candidate > value) {
+        value = candidate;
+        place = ofCandidate;
       }
     }
   }
 
   /** Reads the records that have arrived, and sends none. */
   private Demands rehearse(RecordInput input) throws IOException, InvalidLineException {
-    Demands most = new Demands(-1, null, 0, null);
+    Demands demands = new Demands();
     try {
       for (Input record = input.next(); record != null; record = input.next()) {
-        if (keepsPartition(record) && record.partition() > most.partition) {
-          most = new Demands(record.partition(), input.place(), most.sizeBytes, most.ofSize);
-        }
-        if (record.sizeBytes() > most.sizeBytes) {
-          most = new Demands(most.partition, most.ofPartition, record.sizeBytes(), input.place());
-        }
+        demands.add(record, input.place());
       }
-      return most;
+      return demands;
     } catch (Lookahead.EndException _) {
-      return most;
+      return demands;
     }
   }
 
@@ -510,9 +545,24 @@ public final class ProduceCommand implements Callable<Integer> {
       if (keepsPartition(record)) {
         sending.requirePartition(record.partition(), input.place());
       }
+      if (isKeyless(record)) {
+        sending.requireNoKeyNeeded(input.place());
+      }
+      if (checksTimestamps()) {
+        sending.requireKept(record.timestamp(), clock.millis(), input.place());
+      }
       sending.send(withOptions(record, headers), input.place());
       progress.at(sending.acknowledged());
     }
+  }
+
+  private boolean isKeyless(Input record) {
+    return record.key() == null && key == null;
+  }
+
+  /** A copy is exempt: a live topic has records that are past its retention. */
+  private boolean checksTimestamps() {
+    return timestampField != null && !isRaw;
   }
 
   private boolean keepsPartition(Input record) {

@@ -47,7 +47,7 @@ record ProducerSettings(
     int most = isCompressed() && !isIdempotent() ? KAFKAS_BATCH_BYTES : MAX_BATCH_BYTES;
     return Math.min(
         Math.clamp(share, KAFKAS_BATCH_BYTES, most),
-        topic.maxBatchBytes().orElse(KAFKAS_BATCH_BYTES));
+        topic.rules().maxBatchBytes().orElse(KAFKAS_BATCH_BYTES));
   }
 
   /** Asks for the partition count as a producer. */

@@ -5,6 +5,7 @@ import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.TimedProducer;
 import io.tidelog.cli.terminal.CommandException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -149,11 +150,26 @@ final class Sending implements AutoCloseable {
 
   /** Rejects a record that the broker is sure to reject for its size. */
   void requireFit(long sizeBytes, Place place) {
-    int limit = target(place).maxBatchBytes().orElse(Integer.MAX_VALUE);
+    int limit = target(place).rules().maxBatchBytes().orElse(Integer.MAX_VALUE);
     if (!settings.isCompressed() && sizeBytes + MIN_OVERHEAD_BYTES > limit) {
       throw stopped(
           "%s has %,d bytes, too many for a batch of %s (raise its max.message.bytes of %,d, or use --compression)"
               .formatted(place, sizeBytes, topic, limit));
+    }
+  }
+
+  /** Rejects a record without a key, if the broker is sure to. */
+  void requireNoKeyNeeded(Place place) {
+    if (target(place).rules().needsKey()) {
+      throw stopped("%s has no key, which the compacted topic %s requires".formatted(place, topic));
+    }
+  }
+
+  /** Rejects a timestamp with which the topic would not keep the record. */
+  void requireKept(long timestamp, long nowMs, Place place) {
+    Optional<String> objection = target(place).rules().objectionTo(timestamp, nowMs);
+    if (objection.isPresent()) {
+      throw stopped(place + " " + objection.get());
     }
   }
 

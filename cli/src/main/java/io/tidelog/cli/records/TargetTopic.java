@@ -1,15 +1,13 @@
 package io.tidelog.cli.records;
 
-import static org.apache.kafka.common.config.TopicConfig.MAX_MESSAGE_BYTES_CONFIG;
-
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.storage.text.Suggestion;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.function.IntSupplier;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
@@ -23,12 +21,11 @@ import org.jspecify.annotations.NullMarked;
 /**
  * What produce must know about its topic.
  *
- * @param maxBatchBytes its max.message.bytes; empty if the user may not read it
  * @param isNew whether this command has created it
  */
 @NullMarked
-record TargetTopic(
-    String name, int partitionCount, Optional<Integer> maxBatchBytes, boolean isNew) {
+record TargetTopic(String name, int partitionCount, TopicRules rules, boolean isNew) {
+  private static final Config UNKNOWN = new Config(List.of());
 
   /**
    * Says so if the topic is created, because its name may be mistyped.
@@ -43,14 +40,14 @@ record TargetTopic(
       var described = admin.admin().describeTopics(List.of(name)).allTopicNames();
       int count =
           get(described.thenApply(all -> all.values().iterator().next())).partitions().size();
-      return new TargetTopic(name, count, maxBatchBytes(name, admin), false);
+      return new TargetTopic(name, count, rules(name, admin), false);
     } catch (UnknownTopicOrPartitionException _) {
       return create(name, admin, asProducer, warnings);
     } catch (TimeoutException e) {
       throw e; // The producer would wait as long again.
     } catch (ApiException _) {
       // The producer reports the same cause in its own words, if that concerns it too.
-      return new TargetTopic(name, asProducer.getAsInt(), Optional.empty(), false);
+      return new TargetTopic(name, asProducer.getAsInt(), new TopicRules(name, UNKNOWN), false);
     }
   }
 
@@ -69,25 +66,24 @@ record TargetTopic(
               .formatted(name, hint));
     }
     warnings.print("created the topic %s, which did not exist%s".formatted(name, hint));
-    return new TargetTopic(name, count, maxBatchBytes(name, admin), true);
+    return new TargetTopic(name, count, rules(name, admin), true);
   }
 
-  private static Optional<Integer> maxBatchBytes(String name, BrokerAdmin admin) {
+  private static TopicRules rules(String name, BrokerAdmin admin) {
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
     try {
-      return Optional.ofNullable(
-              get(admin.admin().describeConfigs(List.of(topic)).all()).get(topic))
-          .map(config -> config.get(MAX_MESSAGE_BYTES_CONFIG))
-          .map(limit -> Integer.valueOf(limit.value()));
+      return new TopicRules(
+          name,
+          get(admin.admin().describeConfigs(List.of(topic)).all()).getOrDefault(topic, UNKNOWN));
     } catch (ApiException _) {
-      return Optional.empty(); // A producer needs no right to read configs.
+      return new TopicRules(name, UNKNOWN); // A producer needs no right to read configs.
     }
   }
 
   /** Adds partitions. */
   TargetTopic grownTo(int count, BrokerAdmin admin) {
     get(admin.admin().createPartitions(Map.of(name, NewPartitions.increaseTo(count))).all());
-    return new TargetTopic(name, count, maxBatchBytes, isNew);
+    return new TargetTopic(name, count, rules, isNew);
   }
 
   private static <T> T get(KafkaFuture<T> response) {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,14 @@ class ProduceCsvTest {
     return cli.ok("consume " + topic + " --exit-at-end " + options);
   }
 
+  private void configure(String config) {
+    assertThat(cli.run("topics alter " + topic + " --config " + config).exitCode()).isZero();
+  }
+
+  private Path file(String text) throws IOException {
+    return Files.writeString(directory.resolve("in"), text);
+  }
+
   private void assertNothingSent(CommandRun run, String... words) {
     assertThat(run.err()).contains(words).endsWith("; nothing was sent\n");
     assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
@@ -59,6 +69,8 @@ class ProduceCsvTest {
       strings = {
         ORDERS,
         "\ufeff\n,\n" + ORDERS + "\n,\nid,note\n",
+        "\ufeff" + ORDERS + "\ufeffid,note\n\ufeff\"id\",\"note\"\n",
+        "id,note,\n007,\"at the door,\nsay \"\"hi\"\"\"\n2,\n",
         "sep=;\nid;note;\n007;\"at the door,\nsay \"\"hi\"\"\";\n2;;",
         "id, note\n007, \"at the door,\nsay \"\"hi\"\"\"\n2, \n",
         "id\tnote\r007\t\"at the door,\nsay \"\"hi\"\"\"\r2\t\r"
@@ -125,6 +137,7 @@ class ProduceCsvTest {
 
   @Test
   void the_key_and_the_timestamp_come_from_fields() {
+    configure("retention.ms=-1");
     String json =
         """
         {"c":1,"cu":[{"id":1.50}],"at.utc":1717156800001}
@@ -147,6 +160,54 @@ class ProduceCsvTest {
       assertNothingSent(
           produce("k,at\nx," + time, "--csv --timestamp-field at"), "line 2", "timestamp field at");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "retention.ms=7d, 2024-05-31, line 3, expired and delete",
+    "retention.ms=-1, 2999-05-31, line 3, message.timestamp.after.max.ms",
+    "message.timestamp.before.max.ms=86400000, 2024-05-31, line 3, message.timestamp.before.max.ms",
+    "message.timestamp.type=LogAppendTime, 2024-05-31, line 2, would replace"
+  })
+  void a_timestamp_that_the_topic_would_not_keep_sends_nothing(
+      String config, String time, String line, String cause) throws IOException {
+    configure(config);
+    Path file = file("k,at\nx,%s\ny,%s\n".formatted(Instant.now(), time));
+
+    assertNothingSent(produce("", "--csv --timestamp-field at " + file), line, cause);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "cleanup.policy=compact, ''",
+    "tidelog.retention.clock=append, ''",
+    "retention.ms=7d, --raw"
+  })
+  void an_old_timestamp_is_sent_if_it_does_not_expire_or_the_user_insists(
+      String config, String option) {
+    configure(config);
+    cli.ok(
+        "k,at\nx,1717156800000\n",
+        "produce %s --csv --key-field k --timestamp-field at %s".formatted(topic, option));
+
+    assertThat(consume("--template {timestamp}")).isEqualTo("1717156800000\n");
+  }
+
+  @Test
+  void a_file_that_lacks_a_key_sends_nothing_to_a_compacted_topic() throws IOException {
+    configure("cleanup.policy=compact");
+
+    assertNothingSent(
+        produce("", "--csv --key-field k " + file("k,v\nx,1\n,2\n")), "line 3 has no key");
+    cli.ok("x\n", "produce " + topic + " --key k");
+  }
+
+  @Test
+  void lines_keep_a_json_string_as_key_and_a_quote_inside_a_value() {
+    String lines = "\"k\"\t{\"a\":1}\nj\the said,\"go\n";
+    cli.ok(lines, "produce " + topic + " --key-separator \\t");
+
+    assertThat(consume("--format key-value --key-separator \\t")).isEqualTo(lines);
   }
 
   @Test
