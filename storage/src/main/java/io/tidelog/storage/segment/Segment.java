@@ -100,9 +100,19 @@ public final class Segment implements TimedSegment {
       return segment;
     } catch (IOException e) {
       segment.unpin();
-      setting.disk().delete(segment.path(SegmentFiles.LOG));
+      segment.deleteUnused();
       throw e;
     }
+  }
+
+  /** Appends may pass its base offset, and startup would then take a file of it for a loss. */
+  private void deleteUnused() throws IOException {
+    for (String suffix : List.of(SegmentFiles.TIME_INDEX, SegmentFiles.OFFSET_INDEX, SegmentFiles.LOG)) {
+      if (setting.disk().exists(path(suffix))) {
+        setting.disk().delete(path(suffix));
+      }
+    }
+    setting.disk().syncDirectory(directory());
   }
 
   /** Opens an existing sealed segment. Reads only its size now. */

@@ -47,6 +47,9 @@ record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
       }
     } else if (isInOne(PartitionFolder.deletedForm(name))) {
       Path live = copy.resolveSibling(liveName);
+      for (DataDirectory source : directories) {
+        disk.syncDirectory(source.path()); // A killed process may have left its rename unsynced.
+      }
       disk.rename(copy, live);
       disk.syncDirectory(copy.getParent());
       tell(live + " is now online: its interrupted move was completed");
