@@ -87,9 +87,12 @@ class PipelinedCommitsTest {
     }
   }
 
+  /** So many commits start the journal, which would acknowledge them if only the segment hung. */
   private void beforeSync(Path file) {
-    if (file.toString().matches(".*__consumer_offsets-0.\\d+\\.log")) {
+    if (file.toString().matches(".*(__consumer_offsets-0.\\d+\\.log|sync-journal\\.a)")) {
       syncs.incrementAndGet();
+      released.join();
+    } else if (file.toString().contains("sync-journal.")) {
       released.join();
     }
   }
