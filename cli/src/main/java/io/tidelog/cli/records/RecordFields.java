@@ -124,6 +124,8 @@ record RecordFields(Display display, String complaint) {
   }
 
   private byte[] text(@Nullable Object value) {
-    return display.of(value == null ? null : value.toString().getBytes(UTF_8));
+    byte[] bytes = value == null ? null : value.toString().getBytes(UTF_8);
+    // It is known to be text, also with a NUL in it.
+    return bytes == null || display.isTerminal() ? display.of(bytes) : bytes;
   }
 }

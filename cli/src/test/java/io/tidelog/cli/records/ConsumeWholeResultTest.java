@@ -349,7 +349,7 @@ class ConsumeWholeResultTest {
     cli.ok(
         """
         {"key":"=1+1","value":{"key":"a \\"b\\",\\nc","x, [y]":-1.5,"n":{"m":"@SUM(A1)"}}}
-        {"keyBase64":"/w==","value":{"key":"-2+3"}}
+        {"keyBase64":"/w==","value":{"key":"-2+3","nul":"a\\u0000"}}
         """,
         "produce --json " + topic);
     String consume = "consume " + topic + " -e --csv --fields ";
@@ -363,6 +363,7 @@ class ConsumeWholeResultTest {
             0xff,'-2+3,,
             """);
     assertThat(cli.ok(consume + "value.n.m --keep-formulas")).isEqualTo("n.m\n@SUM(A1)\n\"\"\n");
+    assertThat(cli.ok(consume + "value.nul")).isEqualTo("nul\n\"\"\na\0\n");
     assertThat(cli.ok(consume + "key --from end")).isEqualTo("key\n");
     assertThat(cli.run(consume + "value.n.m,value.typo").err())
         .isEqualTo("tidelog consume: warning: value.typo is missing or empty in every record\n");
