@@ -34,9 +34,9 @@
  *       LogSyncs.runFlush} calls {@code LogState.syncAndCommit}, in which {@code Flusher} syncs the
  *       segment. After a roll, {@code syncRecordsAhead} first syncs only the records. A single node
  *       then publishes the new high watermark, which acknowledges the records. In a cluster, the
- *       leader does that when the in-sync replicas have them too. On a busy node a small tail takes a
- *       shortcut: {@code JournalTail} offers it to the {@link io.tidelog.storage.journal.Journal},
- *       which syncs the tails of many logs at once.
+ *       leader does that when the in-sync replicas have them too. On a busy node a small tail takes
+ *       a shortcut: {@code JournalTail} offers it to the {@link
+ *       io.tidelog.storage.journal.Journal}, which syncs the tails of many logs at once.
  *   <li><b>A read.</b> {@code PartitionLog.read} calls {@code query}, which takes the current view
  *       from {@code LogState}. {@code Healing.read} limits the read to the next lost range, if
  *       there is one. {@code LogReader} finds the segment in that view, pins its file, asks {@code

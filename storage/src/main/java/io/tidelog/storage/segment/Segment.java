@@ -107,7 +107,8 @@ public final class Segment implements TimedSegment {
 
   /** Appends may pass its base offset, and startup would then take a file of it for a loss. */
   private void deleteUnused() throws IOException {
-    for (String suffix : List.of(SegmentFiles.TIME_INDEX, SegmentFiles.OFFSET_INDEX, SegmentFiles.LOG)) {
+    for (String suffix :
+        List.of(SegmentFiles.TIME_INDEX, SegmentFiles.OFFSET_INDEX, SegmentFiles.LOG)) {
       if (setting.disk().exists(path(suffix))) {
         setting.disk().delete(path(suffix));
       }
