@@ -12,7 +12,7 @@ import java.io.PrintStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 class ResultStreamTest {
@@ -52,7 +52,7 @@ class ResultStreamTest {
   }
 
   @Test
-  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Java's pipe is a socket there")
+  @EnabledOnOs({OS.LINUX, OS.MAC}) // On Windows, Java's pipe is a socket.
   void a_closed_pipe_is_no_failure() throws IOException {
     Pipe pipe = Pipe.open();
     pipe.source().close();

@@ -134,6 +134,12 @@ public final class JournalReplay {
     return withoutSegment.contains(partition);
   }
 
+  /** Whether it has entries of a log that is gone, which was deleted or moved by hand. */
+  public boolean lacksLog() {
+    return withoutSegment.stream()
+        .anyMatch(log -> !disk.exists(files.directory().resolve(log.folderName())));
+  }
+
   /** The offset that a log has reached by its entries; 0 if it has none. */
   public long journaledEnd(TopicPartition partition) {
     return conflicts.containsKey(partition) ? UNKNOWN_END : ends.getOrDefault(partition, 0L);

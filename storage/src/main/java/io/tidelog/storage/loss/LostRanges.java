@@ -317,6 +317,7 @@ public final class LostRanges {
   public synchronized void doubtJournaledEnd(long from) throws IOException {
     hasInheritedDoubt = true;
     doubtEnd(from);
+    commit(SideFile.MISSING, state); // Even a full disk must not let the journal end without it.
   }
 
   /** Sets whether the log lacks records that were never flushed. An unknown end stays unknown. */

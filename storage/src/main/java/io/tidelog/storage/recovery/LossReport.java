@@ -100,10 +100,8 @@ final class LossReport {
       lost.doubtJournaledEnd(end);
       return;
     }
-    lost.continueAt(end);
-    warnings.accept(
-        "%s ends at offset %d, and the journal could not restore later records. New records reuse their offsets. Check the disk, and then %s"
-            .formatted(directory, end, accept()));
+    // Not continueAt: even a full disk must not let the journal end without this record.
+    lost.recordRestartAt(Math.min(end, lost.state().restartedAt().orElse(end)));
   }
 
   private String accept() {

@@ -49,7 +49,7 @@ public final class Journals {
   void replay(int threads) throws IOException {
     Map<Path, JournalReplay> all = new LinkedHashMap<>();
     for (DataDirectory directory : directories) {
-      JournalReplay replay = JournalReplay.run(filesOf(directory), around.platform(), threads);
+      JournalReplay replay = replay(directory, threads);
       all.put(directory.path(), replay);
       replay
           .damage()
@@ -68,6 +68,17 @@ public final class Journals {
       }
     }
     replays = all;
+  }
+
+  private JournalReplay replay(DataDirectory directory, int threads) throws IOException {
+    try {
+      return JournalReplay.run(filesOf(directory), around.platform(), threads);
+    } catch (DiskFullException full) {
+      tell(
+          "The journal in %s needs free space to restore acknowledged records. Do not delete %s*"
+              .formatted(directory.path(), JournalFiles.PREFIX));
+      throw full;
+    }
   }
 
   private void tell(String sentence) {
@@ -103,7 +114,7 @@ public final class Journals {
           || lacking.contains(each.getKey())) {
         suffix = Optional.of("." + around.clock().millis() + ".cut");
         tell(
-            "What is left of the journal in %s is kept as %s*%s"
+            "The journal in %s could not restore all logs, and `tidelog health` names those that no replica completes. Accept their loss with `tidelog cluster give-up --all`. Any files of the journal are kept as %s*%s"
                 .formatted(each.getKey(), JournalFiles.PREFIX, suffix.get()));
       }
       replay.finish(suffix);

@@ -50,11 +50,11 @@ record JournalRepair(Disk disk, Path directory, InstantSource clock) {
         RepairStep.of(
             Kind.END_JOURNAL,
             file,
-            journal.isDamaged()
+            journal.mustBeKept()
                 ? "end the journal, and keep its files as " + JournalFiles.PREFIX + "*.cut"
                 : "remove the journal, so that Kafka opens the directory",
             _ -> {
-              if (journal.isDamaged()) {
+              if (journal.mustBeKept()) {
                 files.setAside("." + clock.millis() + JournalFiles.KEPT_SUFFIX);
               }
               files.remove();

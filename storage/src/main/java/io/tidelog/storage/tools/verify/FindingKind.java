@@ -395,7 +395,7 @@ public enum FindingKind {
   JOURNAL_DAMAGED(
       Severity.DAMAGE,
       "the journal is corrupt, missing, foreign or does not fit a log, so logs may lack their last acknowledged records",
-      "put the journal back if it was moved; otherwise start the broker, and health names the logs");
+      "if the journal was moved, put it back before the next startup; otherwise start the broker, and health names the logs");
 
   private final Severity severity;
   private final String meaning;

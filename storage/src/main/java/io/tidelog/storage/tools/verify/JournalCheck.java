@@ -102,6 +102,11 @@ public final class JournalCheck {
     return replay.damage().isPresent() || !replay.conflicts().isEmpty() || !doubts.isEmpty();
   }
 
+  /** Whether its files may have the only copy of some records. */
+  public boolean mustBeKept() {
+    return isDamaged() || replay.lacksLog();
+  }
+
   /** The disk on which a log has its journaled records. */
   Disk diskOf(TopicPartition partition) {
     return restored().contains(partition) ? replayed : disk;
