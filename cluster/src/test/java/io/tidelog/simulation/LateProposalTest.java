@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("simulated")
 class LateProposalTest {
-  private static final int SEEDS = 2;
+  private static final int SEEDS = 4;
 
   /** How the member comes to be proposed. */
   @SuppressWarnings("ImmutableEnumChecker") // neither field is ever changed
@@ -58,7 +58,12 @@ class LateProposalTest {
   @ParameterizedTest
   @EnumSource
   void it_does_if_the_leader_forgets_the_rejected_member(Join join) {
-    assertThatThrownBy(() -> run(join, 0, Flaw.of(LeaderFlaw.FORGETS_A_REJECTED_MEMBER)))
+    assertThatThrownBy(
+            () -> {
+              for (long seed = 0; seed < SEEDS; seed++) {
+                run(join, seed, Flaw.of(LeaderFlaw.FORGETS_A_REJECTED_MEMBER));
+              }
+            })
         .cause()
         .hasMessageFindingMatch("but lacks|the new member's log end");
   }

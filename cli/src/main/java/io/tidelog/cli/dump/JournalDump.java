@@ -1,5 +1,7 @@
 package io.tidelog.cli.dump;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
@@ -33,7 +35,9 @@ record JournalDump(Disk disk, Path file) implements FileDump {
     // Only both files together show whether an invalid round was needed.
     if (!JournalFiles.isKept(file.getFileName().toString())
         && disk.exists(file.resolveSibling(MetaProperties.FILE_NAME))) {
-      LeftJournal.in(disk, file.getParent()).damage().ifPresent(why -> rows.damage(file, why));
+      LeftJournal.in(disk, requireNonNull(file.toAbsolutePath().getParent()))
+          .damage()
+          .ifPresent(why -> rows.damage(file, why));
     }
   }
 

@@ -30,11 +30,9 @@ final class MisreadLines {
    */
   MisreadLines(String file, byte @Nullable [] keySeparator) {
     this.isNamedCsv = file.toLowerCase(Locale.ROOT).endsWith(".csv");
-    this.splitsCells =
-        keySeparator != null
-            && keySeparator.length == 1
-            && SEPARATORS.indexOf(keySeparator[0]) >= 0;
-    this.separators = splitsCells ? Character.toString(keySeparator[0]) : SEPARATORS;
+    int separator = keySeparator != null && keySeparator.length == 1 ? keySeparator[0] : -1;
+    this.splitsCells = SEPARATORS.indexOf(separator) >= 0;
+    this.separators = splitsCells ? Character.toString(separator) : SEPARATORS;
   }
 
   /**

@@ -118,7 +118,7 @@ final class JournalLoop {
     startNodes();
     audit();
     String log = site.takeLogs();
-    assertThat(log).doesNotContain("What is left of the journal");
+    assertThat(log).doesNotContain("could not restore all logs");
     count(Event.CUTS_WITH_RESTORED_RECORDS, log.contains("has restored the last records") ? 1 : 0);
     if (!site.hasArchives()) {
       site.stop();

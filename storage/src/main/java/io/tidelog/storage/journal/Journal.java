@@ -156,6 +156,11 @@ public final class Journal {
 
   // ---- Collect
 
+  /** Whether it takes tails now. */
+  public boolean isOn() {
+    return state == State.ON;
+  }
+
   /**
    * Adds a log to the next round, and returns false if it must take its ordinary flush instead.
    *

@@ -127,6 +127,10 @@ final class JournalTail implements JournaledLog {
     syncedEnd = 0;
   }
 
+  boolean isOn() {
+    return journal.filter(Journal::isOn).isPresent();
+  }
+
   boolean hasEntries() {
     return journal.isPresent() && journal.get().hasEntries(topicPartition());
   }

@@ -247,10 +247,13 @@ public final class LogAppender {
     cached.appending(state.view().end(), nowMs);
   }
 
-  /** A sync of the segment checks that it still exists, but few acknowledgements wait for one. */
+  /**
+   * A sync of the segment checks that it still exists, but these acknowledgements wait for none.
+   */
   @GuardedBy("lock")
   private void requireFile(Segment active) throws IOException {
-    if (Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
+    if (Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS
+        && (!commitsBySync() || state.syncs.journal.isOn())) {
       try {
         active.requireFile();
       } catch (IOException e) {

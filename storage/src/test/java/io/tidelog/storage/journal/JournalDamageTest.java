@@ -6,10 +6,13 @@ import static io.tidelog.storage.journal.Script.EVENTS;
 import static io.tidelog.storage.journal.Script.ORDERS;
 import static io.tidelog.storage.journal.Script.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.DiskFullException;
 import io.tidelog.record.Compression;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.checkpoint.PartitionMetadata;
 import io.tidelog.storage.ids.SegmentFiles;
@@ -191,6 +194,43 @@ class JournalDamageTest {
     write(disk, SEGMENT, disk.sizeBytes(SEGMENT) / SYNCED * record, other);
 
     requireUntouched(disk, "has another batch");
+  }
+
+  @Test
+  void a_node_with_a_damaged_journal_does_not_claim_its_last_broker_epoch() throws IOException {
+    assertThat(previousEpoch(afterCut(Role.FOLLOWER, 1))).isEqualTo(7);
+    assertThat(previousEpoch(harmed(Role.FOLLOWER, Harm.MISSING_FILES))).isEqualTo(-1);
+  }
+
+  private static long previousEpoch(SimDisk disk) throws IOException {
+    for (Path directory : Node.DIRECTORIES) {
+      CleanShutdownMarker.ofFsyncMode(disk, directory).write(7);
+    }
+    try (Node node = new Node(disk, Role.FOLLOWER)) {
+      return node.store.brokerEpoch().previous();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SINGLE_NODE", "FOLLOWER"})
+  void a_full_disk_does_not_take_the_doubt(Role role) throws IOException {
+    SimDisk disk = harmed(role, Harm.MISSING_FILES);
+    Disk fullForLogs =
+        new AlteredDisk(disk) {
+          @Override
+          void write(DiskFile file, ByteBuffer source, long position) throws IOException {
+            if (file.path().toString().contains("-offsets-checkpoint")) {
+              throw new DiskFullException(file.path(), null);
+            }
+            super.write(file, source, position);
+          }
+        };
+
+    assertThatThrownBy(() -> new Node(fullForLogs, role)).isInstanceOf(DiskFullException.class);
+
+    try (Node node = new Node(disk.restart(1), role)) {
+      requireDoubt(node);
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.journal.Node.Role;
 import io.tidelog.storage.log.PartitionLog;
@@ -17,6 +18,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -208,5 +212,75 @@ class JournalFailureTest {
     running.node.scheduler.advanceMs(Node.PERIOD_MS);
 
     assertThat(running.node.log(ORDERS).recoveryPoint()).isEqualTo(5);
+  }
+
+  @Test
+  void a_failed_roll_leaves_nothing_that_looks_like_a_lost_segment() throws IOException {
+    SimDisk disk = JournalCrashTest.prepared(Role.FOLLOWER, 1);
+    try (Node node = new Node(disk, Role.FOLLOWER)) {
+      PartitionLog log = node.log(ORDERS);
+      node.takeRole(log);
+      node.append(log, "k:1");
+      disk.failWhen(call ->
+          call.kind() == DiskCall.Kind.CREATE && call.path().toString().endsWith("1.timeindex"));
+      assertThatThrownBy(log::rollIfNotEmpty).isInstanceOf(IOException.class);
+      node.append(log, "k:2");
+      log.rollIfNotEmpty();
+    }
+
+    try (Node node = new Node(disk.restart(1), Role.FOLLOWER)) {
+      assertThat(Node.isDoubtful(node.log(ORDERS))).as("%s", node.events).isFalse();
+    }
+  }
+
+  @Test
+  void a_round_that_ends_during_a_barrier_is_still_committed() throws Exception {
+    CompletableFuture<Void> isInBarrier = new CompletableFuture<>();
+    CompletableFuture<Void> roundHasEnded = new CompletableFuture<>();
+    AtomicReference<Thread> barrier = new AtomicReference<>();
+    Running running =
+        new Running(
+            1,
+            disk ->
+                new AlteredDisk(disk) {
+                  @Override
+                  void sync(DiskFile file) throws IOException {
+                    Thread other = barrier.get();
+                    if (Thread.currentThread().equals(other) && isSegment(file.path())) {
+                      isInBarrier.complete(null);
+                      roundHasEnded.join();
+                    } else if (other != null && !isInBarrier.isDone()) {
+                      other.start();
+                      isInBarrier.join();
+                    }
+                    super.sync(file);
+                  }
+                });
+    PartitionLog log = running.node.log(EVENTS);
+    FutureTask<Void> leaving =
+        new FutureTask<>(() -> {
+          log.handle().betweenFlushes(log.handle()::leaveJournal);
+          return null;
+        });
+    barrier.set(new Thread(leaving));
+
+    running.node.append(log, "k:last");
+    running.node.scheduler.runNext();
+    assertThat(isInBarrier).isDone();
+    roundHasEnded.complete(null);
+    leaving.get();
+    running.node.scheduler.runDue();
+
+    assertThat(log.view().highWatermark()).isEqualTo(log.view().end());
+  }
+
+  @Test
+  void no_record_is_acknowledged_in_a_segment_that_was_deleted() throws IOException {
+    Running running = new Running(1, disk -> disk);
+    PartitionLog log = running.node.log(EVENTS);
+    running.disk.delete(log.view().active().path(SegmentFiles.LOG));
+    running.node.scheduler.advanceMs(1000);
+
+    assertThatThrownBy(() -> running.node.append(log, "k:late")).hasMessageContaining("deleted");
   }
 }
