@@ -153,15 +153,16 @@ class LibraryIT {
   void a_read_only_mount_is_read_and_rejects_a_writable_open() throws Exception {
     Prerequisite.PID_NAMESPACES.require();
     Path mount = Files.createDirectory(work.resolve("mount"));
+    String script = "mount --bind data mount && mount -o remount,bind,ro mount && exec \"$@\"";
+    List<String> command = Prerequisite.asProcessOne("--mount-proc", "sh", "-c", script, "sh");
+    command.addAll(ChildJvm.command(Visitor.class.getName(), mount.toString()));
     // It stays open, so the reader sees what a crash would leave.
     try (LogDirectory directory = LogDirectory.open(work.resolve("data"))) {
       directory.log("orders", LogOptions.defaults().compression(Codec.ZSTD)).append("k", "v");
-      String script = "mount --bind data mount && mount -o remount,bind,ro mount && exec \"$@\"";
-      List<String> command = Prerequisite.asProcessOne("--mount-proc", "sh", "-c", script, "sh");
-      command.addAll(ChildJvm.command(Visitor.class.getName(), mount.toString()));
 
-      assertThat(run(command)).contains("0: k=v\n", mount.toString(), "Read-only file system");
+      assertThat(run(command)).contains("0: k=v\n", mount.toString(), "is locked");
     }
+    assertThat(run(command)).contains("0: k=v\n", mount.toString(), "Read-only file system");
   }
 
   private String runExample(String classPath) throws Exception {
