@@ -63,6 +63,9 @@ public final class Journal {
   /** More flushes at once would delay the rounds on a volume that limits its operations. */
   private static final int FLUSHES_AT_ONCE = 4;
 
+  /** The flushes of a lap take half as long as its rounds did, but no longer than this. */
+  private static final long MAX_SPREAD_MS = 10_000;
+
   /** Barriers fail until these flushes are done, and there are no rounds to delay. */
   private static final int FLUSHES_AFTER_FAILURE = 32;
 
@@ -135,6 +138,9 @@ public final class Journal {
 
   @GuardedBy("writeLock")
   private final Backoff backoff = new Backoff(FIRST_RETRY_MS);
+
+  @GuardedBy("writeLock")
+  private long lapBegunMs;
 
   // These change under writeLock, and are read without it.
   private volatile State state = State.OFF;
@@ -421,42 +427,26 @@ public final class Journal {
 
   @GuardedBy("writeLock")
   private void endLap() {
+    long spreadMs =
+        state == State.ON ? Math.min((host.elapsedMs() - lapBegunMs) / 2, MAX_SPREAD_MS) : 0;
     JournalWriter out = writer.orElseThrow();
     out.turn();
+    lapBegunMs = host.elapsedMs();
     laps = laps.next(out.sequence());
     lapCount.increment();
-    inBackground(this::syncSegments);
+    inBackground(() -> syncSegments(spreadMs));
   }
 
   /**
    * Flushes the logs of the previous lap. A log that fails keeps the lap, and a closed one does so
    * until the next startup.
    */
-  private void syncSegments() {
-    Queue<JournaledLog> left = new ConcurrentLinkedQueue<>();
-    laps.previous().ifPresent(lap -> left.addAll(lap.unsynced()));
-    CompletableFuture<?>[] chains =
-        new CompletableFuture<?>[state == State.FAILED ? FLUSHES_AFTER_FAILURE : FLUSHES_AT_ONCE];
-    for (int i = 0; i < chains.length; i++) {
-      chains[i] = new CompletableFuture<>();
-      flushEach(left, Optional.empty(), chains[i]);
-    }
-    CompletableFuture<?> _ =
-        CompletableFuture.allOf(chains)
-            .whenComplete((_, failure) -> inBackground(() -> freeLap(failure == null)));
-  }
-
-  private void flushEach(
-      Queue<JournaledLog> left, Optional<Throwable> failure, CompletableFuture<?> done) {
-    JournaledLog log = left.poll();
-    if (log == null) {
-      failure.ifPresentOrElse(done::completeExceptionally, () -> done.complete(null));
-      return;
-    }
-    CompletableFuture<?> _ =
-        log.flush()
-            .whenComplete((_, thrown) ->
-                flushEach(left, thrown == null ? failure : Optional.of(thrown), done));
+  private void syncSegments(long spreadMs) {
+    List<JournaledLog> logs = laps.previous().map(Laps.Lap::unsynced).orElse(List.of());
+    int atOnce = state == State.FAILED ? FLUSHES_AFTER_FAILURE : FLUSHES_AT_ONCE;
+    CompletableFuture<Void> _ =
+        LapFlush.run(host, logs, atOnce, spreadMs)
+            .thenAccept(isSynced -> inBackground(() -> freeLap(isSynced)));
   }
 
   /** Says durably that the previous lap is not needed, before anything relies on that. */
@@ -467,7 +457,7 @@ public final class Journal {
         return;
       }
       if (!isSynced) {
-        later(this::syncSegments);
+        later(() -> syncSegments(0));
       } else if (state != State.ON) {
         removeWhenSynced();
       } else {
@@ -478,7 +468,7 @@ public final class Journal {
       }
     } catch (IOException e) {
       fail(e);
-      later(this::syncSegments);
+      later(() -> syncSegments(0));
     } finally {
       writeLock.unlock();
     }
@@ -518,6 +508,7 @@ public final class Journal {
       if (state == State.OFF) {
         writer = Optional.of(new JournalWriter(files, host.randomId(), maxFileBytes));
         maxTailBytes = Math.min(MAX_TAIL_BYTES, writer.get().maxRoundBytes() / 2);
+        lapBegunMs = host.elapsedMs();
         state = State.ON;
       }
     } catch (IOException e) {
@@ -548,7 +539,7 @@ public final class Journal {
   private void removeWhenSynced() throws IOException {
     if (!laps.current().logs.isEmpty()) {
       laps = laps.merged();
-      inBackground(this::syncSegments);
+      inBackground(() -> syncSegments(0));
       return;
     }
     state = State.FAILED; // Nothing may be written while the files go, or after that has failed.
