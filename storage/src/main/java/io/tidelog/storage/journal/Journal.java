@@ -55,8 +55,11 @@ public final class Journal {
   /** So many small flushes in one period start the journal. A small file needs fewer. */
   private static final int FLUSHES_TO_START = 256;
 
-  /** A lap ends with a sync of each of its logs, so its size grows with their number. */
-  private static final long LAP_BYTES_PER_LOG = 1 << 20;
+  /**
+   * A lap ends with a sync of each of its logs. Larger laps save little more CPU, and raise the
+   * p99.
+   */
+  private static final long LAP_BYTES_PER_LOG = 256 << 10;
 
   private static final long MIN_LAP_BYTES = 8 << 20;
 
