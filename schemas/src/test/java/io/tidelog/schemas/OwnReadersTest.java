@@ -158,8 +158,7 @@ class OwnReadersTest {
                 "time-micros",
                 n,
                 n >= 0 && n < 86_400_000_000L ? LocalTime.ofNanoOfDay(n * 1000) : null);
-        case 4 ->
-            of("int", "date", quoted(LocalDate.ofEpochDay((int) n)), LocalDate.ofEpochDay((int) n));
+        case 4 -> of("int", "date", quoted(dayOf((int) n)), dayOf((int) n));
         case 5 ->
             of(
                 "long",
@@ -215,7 +214,6 @@ class OwnReadersTest {
 
   private static String protobufField(RandomGenerator random) {
     long n = number(random);
-    String any = "'any':{'@type':'%s'%s}";
     return switch (random.nextInt(9)) {
       case 0 -> "'e':" + oneOf(random, List.of("0", "1", "2", "7", "'B'", "'C'", "null"));
       case 1 ->
@@ -225,7 +223,9 @@ class OwnReadersTest {
                       Math.max(n >> 22, -62_135_596_801L), random.nextInt(1000) * 1000L));
       case 2 -> "'took':" + quoted(BigDecimal.valueOf(n, random.nextInt(10)).toPlainString() + "s");
       case 3 -> "'mask':" + oneOf(random, List.of("''", "'a'", "'name,homeAddress.zipCode'"));
-      case 4 -> any.formatted(oneOf(random, List.of("x/M", "M", "x/google.protobuf.Empty")), "");
+      case 4 ->
+          "'any':{'@type':'%s'%s}"
+              .formatted(oneOf(random, List.of("x/M", "M", "x/google.protobuf.Empty")), "");
       case 5 -> oneOf(random, List.of("'none':null", "'value':null", "'value':[1,{'a':'b'}]"));
       case 6 -> "'counts':{'1':'%d','%s':1}".formatted(n, oneOf(random, List.of("2", "-1")));
       case 7 -> "'number':" + n;
@@ -348,5 +348,9 @@ class OwnReadersTest {
             }
           }
         });
+  }
+
+  private static LocalDate dayOf(int epochDay) {
+    return LocalDate.ofEpochDay(epochDay);
   }
 }

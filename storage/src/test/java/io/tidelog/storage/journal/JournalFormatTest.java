@@ -36,7 +36,7 @@ class JournalFormatTest {
     JournalRound.begin(round);
     JournalRound.putVoiding(round, Lab.ORDERS);
     JournalRound.finish(round, new JournalRound.Header(11, 12, 13, 14, 15));
-    long length = 44 + 1 + "orders".length() + 4 + 4;
+    long length = 44L + 1 + "orders".length() + 4 + 4;
     CRC32C crc = new CRC32C();
     crc.update(round.slice(8, (int) length - 8));
 

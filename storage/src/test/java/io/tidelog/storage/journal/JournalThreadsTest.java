@@ -131,11 +131,9 @@ class JournalThreadsTest {
     store.journals().use(Node.SMALL_FILE_BYTES, HOUR_MS);
   }
 
-  private PartitionLog create(TopicPartition partition) throws IOException {
-    synchronized (store) {
-      store.place(partition, FIRST);
-      return store.create(partition, Node.TOPIC_ID, Node.settingsOf(partition));
-    }
+  private synchronized PartitionLog create(TopicPartition partition) throws IOException {
+    store.place(partition, FIRST);
+    return store.create(partition, Node.TOPIC_ID, Node.settingsOf(partition));
   }
 
   private void write(Work work) {

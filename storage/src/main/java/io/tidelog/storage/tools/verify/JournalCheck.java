@@ -116,8 +116,8 @@ public final class JournalCheck {
   List<Finding> findings(Optional<TopicPartition> only) {
     List<Finding> findings = new ArrayList<>();
     if (replay.damage().isPresent()) {
-      return List.of(
-          finding(FindingKind.JOURNAL_DAMAGED, "that " + replay.damage().get(), EXPECTED));
+      findings.add(finding(FindingKind.JOURNAL_DAMAGED, "that " + replay.damage().get(), EXPECTED));
+      return findings;
     }
     doubts.forEach((log, why) -> {
       if (only.orElse(log).equals(log)) {
