@@ -33,7 +33,9 @@ class TestPackagesIT {
       Path wheel = buildTwice(shell, "wheel");
       assertThat(wheel.getFileName())
           .hasToString("pytest_tidelog-%s-py3-none-any.whl".formatted(pythonVersion()));
-      shell.start(PYTHON, "-m", "pip", "install", "--no-index", "--target=site", wheel).output();
+      shell
+          .start(PYTHON, "-m", "pip", "install", "--no-index", "--no-deps", "--target=site", wheel)
+          .output();
       assertThat(directory.resolve("site/pytest_tidelog/py.typed")).exists();
       copy(shell, "examples/pytest", "packages/pytest/tests");
 
