@@ -10,6 +10,7 @@ const { tmpdir } = require('node:os');
 const path = require('node:path');
 // Not the global functions, which a test may replace with fake timers.
 const { clearTimeout, setTimeout } = require('node:timers');
+const { findProgram } = require('./program.js');
 
 const LOG_BYTES = 8192;
 const RESPONSE_MS = 120_000; // in addition to the timeout of a wait
@@ -59,20 +60,6 @@ function within(ms, promise) {
     const timer = setTimeout(resolve, Math.min(ms, 2 ** 31 - 1), false);
     promise.then(() => resolve(true)).then(() => clearTimeout(timer));
   });
-}
-
-function findProgram() {
-  const name = process.env.TIDELOG_BIN || 'tidelog';
-  const directories = name === path.basename(name) ? (process.env.PATH ?? '').split(path.delimiter) : [''];
-  const found = directories
-    .flatMap((directory) => (IS_WINDOWS ? [`${name}.cmd`, name] : [name]).map((file) => path.resolve(directory, file)))
-    .find((file) => fs.existsSync(file) && fs.statSync(file).isFile());
-  if (found) return found;
-  throw new Error(
-    `Cannot find the program ${name}. Build it with \`./dev dist archive\` in a checkout of Tidelog, unpack it,` +
-      ' and add its bin directory to the PATH or set TIDELOG_BIN to bin/tidelog.' +
-      ' To use a running broker, set TIDELOG_TEST_API_URL.',
-  );
 }
 
 /**

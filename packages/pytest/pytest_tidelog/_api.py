@@ -4,12 +4,13 @@ import base64
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import threading
 from typing import Any
 from urllib.parse import unquote, urlsplit
+
+from ._program import find_program
 
 READY = re.compile(rb"^The test API is at (\S+)\r?\n", re.MULTILINE)
 LOG_BYTES = 8192
@@ -54,18 +55,6 @@ def request(url: str, path: str, fields: dict[str, Any] | None) -> Any:
     return result
 
 
-def find_program() -> str:
-    name = os.environ.get("TIDELOG_BIN") or "tidelog"
-    found = (sys.platform == "win32" and shutil.which(name + ".cmd")) or shutil.which(name)
-    if not found:
-        raise TidelogError(
-            f"Cannot find the program {name}. Build it with `./dev dist archive` in a checkout of Tidelog, unpack it,"
-            " and add its bin directory to the PATH or set TIDELOG_BIN to bin/tidelog."
-            " To use a running broker, set TIDELOG_TEST_API_URL."
-        )
-    return found
-
-
 class Process:
     """A `tidelog serve --temporary`. It ends with its standard input, so also if this process is killed."""
 
@@ -75,7 +64,10 @@ class Process:
         self._log = b""
         self._owner = os.getpid()
         self._is_ready_or_ended = threading.Event()
-        command = [find_program(), *arguments]
+        try:
+            command = [find_program(), *arguments]
+        except FileNotFoundError as error:
+            raise TidelogError(str(error)) from None
         options: dict[str, Any] = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         try:
             # In a group of its own, the broker outlives Ctrl-C until the fixtures that use it have ended.
