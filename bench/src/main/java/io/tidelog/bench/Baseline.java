@@ -123,7 +123,7 @@ public final class Baseline {
 
   /** The first commit in the changelog's table of releases. */
   static String lastRelease(String changelog) {
-    return Pattern.compile("(?m)^\\| \\[\\d[^|]*\\| `(\\w+)`")
+    return Pattern.compile("(?m)^\\| \\[?\\d[^|]*\\| `(\\w+)`")
         .matcher(changelog)
         .results()
         .findFirst()
