@@ -114,19 +114,20 @@ public final class LogStart {
     long firstKept = now.segment(count).baseOffset();
     long start = Math.max(now.start(), firstKept);
     SegmentDisposal.Order order = SegmentDisposal.Order.ANY;
+    long delayMs = state.settings().fileDeleteDelayMs();
     try {
       saveStart(start);
     } catch (DiskFullException full) {
       // A full disk must be able to free space. The first remaining file name then gives the start.
       order = SegmentDisposal.Order.OLDEST_FIRST;
+      delayMs = 0; // Until the checkpoint is written, a startup reports the segments as missing.
     }
     publishStart(start);
     state.betweenAppends(() -> {
       state.producers.dropSnapshotsBelow(firstKept);
       state.publish(state.view().withoutOldest(count));
     });
-    state.disposal.setAside(
-        now.segmentList().subList(0, count), order, state.settings().fileDeleteDelayMs());
+    state.disposal.setAside(now.segmentList().subList(0, count), order, delayMs);
   }
 
   /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */

@@ -155,7 +155,8 @@ public final class LogOpener {
     if (isGone && known.stop() != KnownState.Stop.CLEAN) {
       lost.doubtEnd(state.recoveryPoint());
     }
-    return new LogOpener(identity, around, settings, state, whole, lost).recover();
+    KnownState flushed = MissingRanges.afterMissingStart(whole, state, lost);
+    return new LogOpener(identity, around, settings, flushed, whole, lost).recover();
   }
 
   private PartitionLog recover() throws IOException {

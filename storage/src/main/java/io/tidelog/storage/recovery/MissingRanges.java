@@ -58,6 +58,19 @@ final class MissingRanges {
     return Listing.of(listing.disk(), listing.folder());
   }
 
+  /**
+   * Moves the recovery point past the offsets that the first segment stands in for. No crash left
+   * that gap, so recovery must not end the log there.
+   */
+  static KnownState afterMissingStart(Listing listing, KnownState known, LostRanges lost) {
+    Long second = listing.logs().isEmpty() ? null : listing.logs().higher(listing.logs().first());
+    if (second == null || second <= known.recoveryPoint()) {
+      return known;
+    }
+    OffsetRange missing = lost.missingAfter(second - 1);
+    return missing != null && missing.end() == second ? known.durableTo(second) : known;
+  }
+
   /** By base offset. Call it before the segments are used, which rebuilds wrong indexes. */
   static Map<Long, Long> lastIndexedOffsets(Segment.Setting setting, NavigableSet<Long> bases) {
     Map<Long, Long> offsets = new HashMap<>();

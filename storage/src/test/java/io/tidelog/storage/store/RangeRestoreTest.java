@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.checkpoint.EpochEntry;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.heal.LogLosses;
@@ -765,6 +767,27 @@ class RangeRestoreTest {
 
     try (Replica replica = Replica.open(crashed, DATA, SMALL)) {
       assertThat(replica.log.view().start()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_missing_first_segment_above_the_recovery_point_takes_no_later_record(int crashes)
+      throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.FIRST_SEGMENT, SMALL);
+    long firstKept = SegmentFiles.baseOffsets(disk.list(FOLDER), ".log").getFirst();
+
+    for (int crash = 0; crash < crashes; crash++) {
+      // As after a kill on a full disk, which takes no checkpoint.
+      new CleanShutdownMarker(disk, DATA).remove();
+      new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.RECOVERY_POINT)
+          .write(Map.of(Lab.ORDERS, 0L));
+
+      try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+        assertThat(replica.log.view().end()).isEqualTo(healthy.log.view().end());
+        assertThat(LogHealing.of(replica.log).ranges())
+            .containsExactly(new OffsetRange(0, firstKept));
+      }
     }
   }
 
