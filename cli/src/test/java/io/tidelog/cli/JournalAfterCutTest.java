@@ -272,6 +272,19 @@ class JournalAfterCutTest {
   }
 
   @Test
+  void repair_keeps_a_journal_that_has_records_of_a_log_that_was_moved_away() throws IOException {
+    cutPower();
+    Files.move(data.resolve("orders-0"), parent.resolve("orders-0"));
+
+    assertThat(run("repair --apply DATA").out()).contains("keep its files");
+
+    List<String> kept = DISK.list(data).stream().filter(name -> name.endsWith(".cut")).toList();
+    assertThat(kept).hasSize(2).anyMatch(name -> name.startsWith("sync-journal.a"));
+    assertThat(data.resolve(kept.stream().sorted().findFirst().orElseThrow()))
+        .hasSameBinaryContentAs(killed.resolve("sync-journal.a"));
+  }
+
+  @Test
   void repair_changes_nothing_while_the_owner_of_the_journal_is_unknown() throws IOException {
     cutPower();
     Files.delete(data.resolve("meta.properties"));
