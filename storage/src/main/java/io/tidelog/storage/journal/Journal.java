@@ -253,6 +253,7 @@ public final class Journal {
     long begunMs = host.elapsedMs();
     long begunNs = nanoTime();
     busySinceMs = OptionalLong.of(begunMs);
+    long roundsBefore = roundCount.sum();
     List<Runnable> outcomes = writeRound(collected.logs);
     queueLock.lock();
     try {
@@ -261,7 +262,9 @@ public final class Journal {
     } finally {
       queueLock.unlock();
     }
-    host.awaited(begunMs);
+    if (roundCount.sum() > roundsBefore) { // A round without a sync would make the disk look fast.
+      host.awaited(begunMs);
+    }
     for (Runnable outcome : outcomes) {
       try {
         outcome.run();
