@@ -241,12 +241,20 @@ public final class LostRanges {
 
   /** Records that a log without a source has lost flushed records after its end. */
   public synchronized void continueAt(long end) throws IOException {
-    long first = Math.min(end, state.restartedAt().orElse(end));
     try {
-      recordRestartAt(first);
+      recordLostEnd(end);
     } catch (DiskFullException full) {
-      publish(state.withRestartAt(OptionalLong.of(first)));
+      publish(state.withRestartAt(OptionalLong.of(firstRestart(end))));
     }
+  }
+
+  /** Like {@link #continueAt}, but it fails on a full disk, so that the evidence can stay. */
+  public synchronized void recordLostEnd(long end) throws IOException {
+    recordRestartAt(firstRestart(end));
+  }
+
+  private long firstRestart(long end) {
+    return Math.min(end, state.restartedAt().orElse(end));
   }
 
   public synchronized void recordRestartAt(long offset) throws IOException {

@@ -100,8 +100,7 @@ final class LossReport {
       lost.doubtJournaledEnd(end);
       return;
     }
-    // Not continueAt: even a full disk must not let the journal end without this record.
-    lost.recordRestartAt(Math.min(end, lost.state().restartedAt().orElse(end)));
+    lost.recordLostEnd(end); // Even a full disk must not let the journal end without this record.
   }
 
   private String accept() {

@@ -112,7 +112,7 @@ public final class Journals {
       if (replay.damage().isPresent()
           || !replay.conflicts().isEmpty()
           || lacking.contains(each.getKey())) {
-        suffix = Optional.of("." + around.clock().millis() + ".cut");
+        suffix = Optional.of("." + around.clock().millis() + JournalFiles.KEPT_SUFFIX);
         tell(
             "The journal in %s could not restore all logs, and `tidelog health` names those that no replica completes. Accept their loss with `tidelog cluster give-up --all`. Any files of the journal are kept as %s*%s"
                 .formatted(each.getKey(), JournalFiles.PREFIX, suffix.get()));

@@ -69,7 +69,6 @@ record JournalRepair(Disk disk, Path directory, InstantSource clock) {
     LostRanges lost =
         LostRanges.open(
             disk, target.folder(), disk.list(target.folder()), /* isReplica= */ false, _ -> {});
-    long end = target.end();
-    lost.recordRestartAt(Math.min(end, lost.state().restartedAt().orElse(end)));
+    lost.recordLostEnd(target.end());
   }
 }
