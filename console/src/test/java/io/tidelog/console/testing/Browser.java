@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,9 @@ import org.openqa.selenium.logging.LogType;
  * a violation of the content security policy. Methods that look for an element wait for it.
  */
 public final class Browser implements BeforeEachCallback, AfterEachCallback {
+  /** The browser's time zone. It is not UTC, so that a time in the wrong zone shows. */
+  public static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
+
   private static final Browser SHARED = new Browser();
   private static final String BLANK = "about:blank";
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -56,6 +61,20 @@ public final class Browser implements BeforeEachCallback, AfterEachCallback {
               (label.querySelector('.field-label') ?? label).textContent.trim() === arguments[0]))
       """;
 
+  /** Remembers the page's timers, so that a test can fire them early. */
+  private static final String TRACK_TIMERS =
+      """
+      const [set, clear, timers] = [setTimeout, clearTimeout, new Map()]
+      window.clearTimeout = (id) => { timers.delete(id); clear(id) }
+      window.setTimeout = (task, ms = 0, ...args) => {
+        const run = () => { clearTimeout(id); task(...args) }
+        const id = set(run, ms)
+        timers.set(id, { run, ms })
+        return id
+      }
+      window.fireTimers = (upToMs) => [...timers].forEach(([id, { run, ms }]) => ms <= upToMs && timers.has(id) && run())
+      """;
+
   private final List<String> expectedErrors = new ArrayList<>();
   private ChromeDriver driver;
 
@@ -76,6 +95,9 @@ public final class Browser implements BeforeEachCallback, AfterEachCallback {
   public void beforeEach(ExtensionContext context) {
     if (driver == null) {
       driver = Chromium.start();
+      driver.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", ZONE.getId()));
+      driver.executeCdpCommand(
+          "Page.addScriptToEvaluateOnNewDocument", Map.of("source", "{" + TRACK_TIMERS + "}"));
       AutoCloseable quit =
           () -> {
             driver.quit();
@@ -184,10 +206,21 @@ public final class Browser implements BeforeEachCallback, AfterEachCallback {
 
   /** Waits until one of the matching elements shows the text. */
   public void awaitText(String css, String text) {
+    await("\"" + text + "\" in " + css, () -> shows(css, text));
+  }
+
+  private boolean shows(String css, String text) {
     String shows =
         "return [...document.querySelectorAll(arguments[0])]"
             + ".some((element) => (element.innerText ?? element.textContent).includes(arguments[1]))";
-    await("\"" + text + "\" in " + css, () -> (Boolean) script(shows, css, text));
+    return (Boolean) script(shows, css, text);
+  }
+
+  /** Like {@link #awaitText}, but meanwhile the page's timers of up to this length fire at once. */
+  public void skipToText(Duration timers, String css, String text) {
+    await(
+        "\"" + text + "\" in " + css,
+        () -> shows(css, text) || script("fireTimers(arguments[0])", timers.toMillis()) != null);
   }
 
   public void await(String what, BooleanSupplier condition) {

@@ -10,7 +10,7 @@ import { Notice, html, url, useApi, useSession } from '../kit/index.js'
 export function useReplicas(params, options) {
   const { inCluster } = useSession()
   const partition = useApi(inCluster ? url('/api/topics/:topic/partitions/:partition', params) : null, options)
-  return { partition, isLocal: !inCluster || Boolean(partition.data?.local) }
+  return { partition, isLocal: !inCluster || Boolean(partition.last?.local) }
 }
 
 /**

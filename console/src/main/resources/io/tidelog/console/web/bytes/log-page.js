@@ -18,7 +18,6 @@ import {
   useApi,
   useQuery,
 } from '../kit/index.js'
-import { MissingNodes } from '../pages/missing.js'
 import { ReplicasCard } from '../pages/replicas.js'
 import { Elsewhere, useReplicas } from './elsewhere.js'
 import { LookupCard } from './lookup.js'
@@ -101,14 +100,14 @@ export function LogPage({ params }) {
   const { offset, time } = query
   const lookup = useApi(offset || time ? apiUrl(params, 'lookup', { offset, time }) : null)
   /** @type {import('./types.js').Trace | null | undefined} */
-  const trace = lookup.data
+  const trace = lookup.last
   const { partition, isLocal } = useReplicas(params, { everyMs: POLL_MS })
   const result = useApi(isLocal ? apiUrl(params, 'log', { segment: query.segment ?? trace?.segment?.baseOffset }) : null, {
     everyMs: POLL_MS,
     keep: true,
   })
   /** @type {Overview | null | undefined} */
-  const overview = result.data
+  const overview = result.last
   const verification = useVerification(overview?.readable ? params : null)
   const firstPage = { position: null, before: null }
   /** @param {string} segment */
@@ -165,8 +164,7 @@ export function LogPage({ params }) {
     actions=${html`<${Button} small href=${url('/topics/:topic', params)}>Records<//>`}
   >
     <${Async} of=${partition}>
-      ${(/** @type {{ local: boolean, replication: unknown, consoles: unknown, missing: unknown }} */ data) => html`
-        <${MissingNodes} missing=${data.missing} />
+      ${(/** @type {{ local: boolean, replication: unknown, consoles: unknown }} */ data) => html`
         <${ReplicasCard} replication=${data.replication} />
         ${!data.local && html`<${Elsewhere} consoles=${data.consoles} />`}`}
     <//>

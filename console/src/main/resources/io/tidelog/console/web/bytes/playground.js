@@ -43,7 +43,7 @@ function useResult(request) {
     const abort = new AbortController()
     const timer = setTimeout(async () => {
       try {
-        const result = await api.post('/api/playground', request, abort.signal)
+        const result = await api.query('/api/playground', request, abort.signal)
         setState({ result, error: null, json })
       } catch (error) {
         if (!abort.signal.aborted) {

@@ -28,7 +28,7 @@ export function useVerification(partition) {
   const [everyMs, setEveryMs] = useState(0)
   const result = useApi(partition && apiUrl(partition, 'verify'), { everyMs })
   /** @type {VerifyStatus | null | undefined} */
-  const status = result.data
+  const status = result.last
   useEffect(() => setEveryMs(status?.state === 'RUNNING' ? POLL_MS : 0), [status?.state])
   const toggle = useAction(async () => {
     if (partition) {

@@ -1,5 +1,14 @@
 // Requests to the JSON API.
 
+/** Above the server's own limits: 15 s in its queue, and then 10 s of work and 15 s for the broker. */
+const TIMEOUT_MS = 60_000
+
+const NO_RESPONSE = 'Tidelog does not respond. Check that it is still running.'
+const UNKNOWN_OUTCOME = 'No response arrived, so this may or may not have taken effect: check before you repeat it.'
+
+/** What a proxy returns in place of a response that it did not get. */
+const GATEWAY_ERRORS = [502, 504]
+
 /** A failed request. Its message is a sentence for the user. */
 export class ApiError extends Error {
   /**
@@ -40,36 +49,44 @@ export function url(pattern, values = {}) {
  * @param {string} method
  * @param {string} address
  * @param {unknown} body
- * @param {AbortSignal} [signal]
+ * @param {AbortSignal | undefined} signal
+ * @param {string} ifUnanswered the message if no response arrives
  * @returns {Promise<any>}
  */
-async function send(method, address, body, signal) {
+async function send(method, address, body, signal, ifUnanswered = UNKNOWN_OUTCOME) {
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS)
   let response
   let text
   try {
     response = await fetch(address, {
       method,
-      signal,
+      signal: signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal,
       headers: body === undefined ? {} : { 'Content-Type': 'application/json' },
       body: body === undefined ? undefined : JSON.stringify(body)
     })
     text = await response.text()
   } catch (error) {
     if (signal?.aborted) throw error
-    throw new ApiError(0, 'Tidelog does not respond. Check that it is still running.')
+    throw new ApiError(0, ifUnanswered)
+  } finally {
+    clearTimeout(timer)
   }
   const value = text && response.headers.get('Content-Type') === 'application/json' ? JSON.parse(text) : null
   if (response.ok) return value
+  if (!value && GATEWAY_ERRORS.includes(response.status)) throw new ApiError(0, ifUnanswered)
   if (response.status === 401 && address !== '/api/session') window.dispatchEvent(new Event(SESSION_ENDED))
   throw new ApiError(response.status, value?.error ?? `The request failed with status ${response.status}.`)
 }
 
 /** @typedef {(address: string, body?: unknown, signal?: AbortSignal) => Promise<any>} SendBody */
 
-/** Each method returns the JSON of the response, or throws an ApiError. */
+/** Each method returns the JSON of the response, or throws an ApiError. None waits without a limit. */
 export const api = {
   /** @type {(address: string, signal?: AbortSignal) => Promise<any>} */
-  get: (address, signal) => send('GET', address, undefined, signal),
+  get: (address, signal) => send('GET', address, undefined, signal, NO_RESPONSE),
+  /** A POST that is safe to repeat. @type {SendBody} */
+  query: (address, body, signal) => send('POST', address, body, signal, NO_RESPONSE),
   /** @type {SendBody} */
   post: (address, body, signal) => send('POST', address, body, signal),
   /** @type {SendBody} */

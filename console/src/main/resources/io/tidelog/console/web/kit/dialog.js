@@ -7,6 +7,7 @@ import { classes, html } from './html.js'
 
 /**
  * A modal dialog, open while it is rendered. With `onSubmit` it is a form that Enter submits.
+ * Its error is outside the part that scrolls, so it is always in view.
  * @param {{ title: Children, onClose: () => void, onSubmit?: () => void, submitLabel?: string, danger?: boolean,
  *   busy?: boolean, disabled?: boolean, wide?: boolean, error?: Error | string | null, children?: Children }} props
  */
@@ -36,7 +37,8 @@ export function Dialog({ title, onClose, onSubmit, submitLabel = 'Save', danger,
     <dialog ref=${element} class=${classes('dialog', wide && 'dialog-wide')} aria-labelledby=${titleId} onCancel=${cancel}>
       <form onSubmit=${submit}>
         <h2 id=${titleId}>${title}</h2>
-        <div class="dialog-body stack">${children}<${ErrorNotice} error=${error} /></div>
+        <div class="dialog-body stack">${children}</div>
+        ${error && html`<div class="dialog-error"><${ErrorNotice} error=${error} /></div>`}
         <footer>
           <${Button} onClick=${() => onClose()}>${onSubmit ? 'Cancel' : 'Close'}<//>
           ${onSubmit &&

@@ -2,7 +2,9 @@
 
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { Button } from './controls.js'
-import { html } from './html.js'
+import { formatTime } from './format.js'
+import { useCaveats } from './hooks.js'
+import { classes, html } from './html.js'
 import { Icon } from './icons.js'
 
 /** @import { Children } from './html.js' */
@@ -50,14 +52,29 @@ export function ErrorNotice({ error, retry }) {
 }
 
 /**
- * Shows the result of `useApi`. If a poll fails, the error appears above the last data.
+ * Shows the result of `useApi`. Stale data stays, in grey, and `Caveats` says why.
  * @template T
- * @param {{ of: import('./hooks.js').Loaded<T>, children: (data: T) => Children }} props
+ * @param {{ of: import('./hooks.js').Loaded<T>, label?: string, children: (data: T) => Children }} props
  */
-export function Async({ of, children }) {
+export function Async({ of: { last, error, loading, reload }, label, children }) {
+  if (last !== undefined) return html`<div class=${classes('loaded', error && 'stale')}>${children(last)}</div>`
+  return error ? html`<${ErrorNotice} error=${error} retry=${reload} />` : loading && html`<${Loading} label=${label} />`
+}
+
+/** Says once for the whole page what is stale or partial. */
+export function Caveats() {
+  const all = useCaveats()
+  const stale = all.flatMap((one) => one.stale ?? []).sort((a, b) => a.since - b.since)
+  const reasons = new Set(all.flatMap(({ missing = [] }) => missing.map(({ reason }) => reason)))
+  const retry = html`<${Button} small icon="refresh" onClick=${() => stale.forEach((one) => one.retry())}>Try again<//>`
   return [
-    of.error && html`<${ErrorNotice} error=${of.error} retry=${of.reload} />`,
-    of.data === undefined ? of.loading && html`<${Loading} />` : children(of.data)
+    stale.length > 0 &&
+      html`<div class="stale-notice">
+        <${Notice} tone="bad" title="This page is out of date" actions=${retry}>
+          ${stale[0].error.message} The grey parts date from ${formatTime(stale[0].since).replace(/\.\d+/, '')} or later.
+        <//>
+      </div>`,
+    reasons.size > 0 && html`<${Notice} tone="warn" title="This view is incomplete">${[...reasons].join(' ')}<//>`
   ]
 }
 

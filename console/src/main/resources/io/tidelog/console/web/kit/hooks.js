@@ -1,19 +1,60 @@
-// Hooks for loading, polling and changing data.
+// Hooks for loading, polling and changing data. They also track what is stale or partial, so that no page has to.
 
 import { createContext } from 'preact'
-import { useCallback, useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { api } from './api.js'
+import { useCallback, useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { api, ApiError } from './api.js'
 
-/** @import { ApiError } from './api.js' */
+/** After this long without a response, the previous one is stale. A response that waits 5 s for a dead node is in time. */
+const OVERDUE_MS = 10_000
+const OVERDUE = new ApiError(0, `Tidelog has not responded for more than ${OVERDUE_MS / 1000} s.`)
+const CAVEATS_CHANGED = 'tidelog-caveats-changed'
 
 /**
  * @template [T=any]
  * @typedef {object} Loaded
- * @property {T | undefined} data the last response; it stays when a later poll fails
+ * @property {T | undefined} data the response while it is current. It is gone once a later request fails or is overdue.
+ * @property {T | undefined} last the same, also when it is stale. Show it only through `Async`, which marks it.
  * @property {ApiError | undefined} error
  * @property {boolean} loading whether the first response for this URL is still missing
  * @property {() => void} reload
  */
+
+/**
+ * @typedef {object} Caveat
+ * @property {{ reason: string }[]} [missing] the nodes whose part a result lacks
+ * @property {{ since: number, error: Error, retry: () => void }} [stale] `since` is the time of the last response
+ */
+
+/** @type {Set<Caveat>} */
+const caveats = new Set()
+
+/**
+ * Reports a partial or stale result at the top of the page, while the component is shown. `useApi` calls it.
+ * @param {Caveat} caveat
+ */
+export function useCaveat(caveat) {
+  useLayoutEffect(() => {
+    if (!caveat.stale && !caveat.missing?.length) return
+    caveats.add(caveat)
+    window.dispatchEvent(new Event(CAVEATS_CHANGED))
+    return () => {
+      caveats.delete(caveat)
+      window.dispatchEvent(new Event(CAVEATS_CHANGED))
+    }
+  }, [caveat.missing, caveat.stale?.error])
+}
+
+/** The caveats of all results on the page. */
+export function useCaveats() {
+  const [all, setAll] = useState(/** @type {Caveat[]} */ ([]))
+  useLayoutEffect(() => {
+    const update = () => setAll([...caveats])
+    window.addEventListener(CAVEATS_CHANGED, update)
+    update()
+    return () => window.removeEventListener(CAVEATS_CHANGED, update)
+  }, [])
+  return all
+}
 
 /**
  * Loads a URL. A poll starts when the previous one has ended, and only while the tab is visible.
@@ -23,28 +64,30 @@ import { api } from './api.js'
  * @returns {Loaded<T>}
  */
 export function useApi(address, { everyMs = 0, keep = false } = {}) {
-  const [state, setState] = useState(/** @type {{ address?: string, data?: T, error?: ApiError }} */ ({}))
+  const [state, setState] = useState(/** @type {{ address?: string, last?: any, at: number, error?: ApiError }} */ ({ at: 0 }))
   const [round, setRound] = useState(0)
   useEffect(() => {
     if (!address) return
     const abort = new AbortController()
     const { signal } = abort
     let timer = 0
+    /** @param {ApiError} error */
+    const fail = (error) =>
+      setState((old) => ({ ...old, address, error, last: !isFinal(error) && old.address === address ? old.last : undefined }))
     const poll = () => {
       if (document.hidden) document.addEventListener('visibilitychange', poll, { once: true, signal })
       else load()
     }
     const load = async () => {
+      timer = window.setTimeout(() => fail(OVERDUE), OVERDUE_MS)
       try {
-        const data = await api.get(address, signal)
-        if (!signal.aborted) setState({ address, data })
+        const last = await api.get(address, signal).finally(() => clearTimeout(timer))
+        if (!signal.aborted) setState({ address, last, at: Date.now() })
       } catch (thrown) {
         if (signal.aborted) return
         const error = /** @type {ApiError} */ (thrown)
-        // After a 4xx the old data is gone or forbidden, and asking again would not help.
-        const isFinal = error.status >= 400 && error.status < 500
-        setState((old) => ({ address, error, data: !isFinal && old.address === address ? old.data : undefined }))
-        if (isFinal) return
+        fail(error)
+        if (isFinal(error)) return
       }
       if (everyMs && !signal.aborted) timer = window.setTimeout(poll, everyMs)
     }
@@ -55,13 +98,15 @@ export function useApi(address, { everyMs = 0, keep = false } = {}) {
     }
   }, [address, everyMs, round])
   const isCurrent = Boolean(address) && state.address === address
-  return {
-    data: isCurrent || (keep && address) ? state.data : undefined,
-    error: isCurrent ? state.error : undefined,
-    loading: Boolean(address) && !isCurrent,
-    reload: useCallback(() => setRound((old) => old + 1), [])
-  }
+  const last = isCurrent || (keep && address) ? state.last : undefined
+  const error = isCurrent || last !== undefined ? state.error : undefined
+  const reload = useCallback(() => setRound((old) => old + 1), [])
+  useCaveat({ missing: last?.missing, stale: error && last !== undefined ? { since: state.at, error, retry: reload } : undefined })
+  return { data: error ? undefined : last, last, error, loading: Boolean(address) && !isCurrent, reload }
 }
+
+/** After a 4xx the old data is gone or forbidden, and asking again would not help. @param {ApiError} error */
+const isFinal = (error) => error.status >= 400 && error.status < 500
 
 /**
  * Tracks an action that the user starts. `run` never throws, and does nothing while one is running.

@@ -1,6 +1,7 @@
 // The frames that a page puts its content in.
 
 import { useLayoutEffect } from 'preact/hooks'
+import { Caveats } from './feedback.js'
 import { formatTime } from './format.js'
 import { classes, html, shown } from './html.js'
 
@@ -30,7 +31,7 @@ export function Page({ title, subtitle, crumbs = [], badges, actions, children }
         ${actions && html`<div class="row">${actions}</div>`}
       </div>
     </header>
-    <div class="stack">${children}</div>
+    <div class="stack"><${Caveats} />${children}</div>
   `
 }
 

@@ -15,7 +15,7 @@ import { recordsUrl } from './links.js'
 /** @param {{cause: string, problem: boolean}} cause */
 export const toneOf = ({ cause, problem }) => (problem ? 'warn' : cause === 'keeping-up' ? 'good' : 'info')
 
-/** After a failed poll the old causes are dropped. @param {{of: import('../kit/index.js').Loaded<Explained>}} props */
+/** @param {{of: import('../kit/index.js').Loaded<Explained>}} props */
 export function Causes({ of: { data, error } }) {
   if (error) return html`<${Notice} tone="neutral" title="The state of the group is not explained">${error.message}<//>`
   if (!data) return null

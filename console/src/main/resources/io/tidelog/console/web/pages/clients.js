@@ -2,7 +2,6 @@
 
 import { Async, Badge, Card, formatAgo, formatBytes, html, Table, url, useApi } from '../kit/index.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { MissingNodes } from './missing.js'
 
 /**
  * @typedef {{bytes: import('./types.js').Long, agoMs: number}} Flow
@@ -37,8 +36,7 @@ const COLUMNS = [
 export function TopicClients({ topic }) {
   const list = useList('')
   const clients = useApi(url('/api/topics/:topic/clients', { topic, page: list.page }), usePolling(5000))
-  return html`<${MissingNodes} missing=${clients.data?.missing} />
-  <${Async} of=${clients}>
+  return html`<${Async} of=${clients}>
     ${(/** @type {{clients: Client[], total: number}} */ data) => html`<${Card} flush>
       <${Table} label="Clients" rows=${data.clients} columns=${COLUMNS} pageSize=${list.table.pageSize}
         rowKey=${(/** @type {Client} */ row) => JSON.stringify([row.clientId, row.user, row.address])}

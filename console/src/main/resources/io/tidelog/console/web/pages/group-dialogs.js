@@ -61,7 +61,7 @@ export function ResetDialog({ group, onClose, onDone }) {
       onDone()
       onClose()
     } else {
-      const planned = await api.post(groupApi('/api/group/plan', group.id), {
+      const planned = await api.query(groupApi('/api/group/plan', group.id), {
         to,
         value: hasNumber ? number.trim() : to === 'time' ? new Date(time).getTime() : null,
         topic: topic || null,

@@ -8,8 +8,7 @@ import { groupUrl } from './links.js'
 
 /** With many groups, each request costs every node a second. @returns {Problems | undefined} */
 export function useGroupProblems() {
-  const { data, error } = useApi(useSession().mode === 'broker' ? '/api/group-problems' : null, { everyMs: 60000 })
-  return error ? undefined : (data ?? undefined)
+  return useApi(useSession().mode === 'broker' ? '/api/group-problems' : null, { everyMs: 60000 }).data
 }
 
 /** @param {{of: Problems | undefined}} props */

@@ -26,7 +26,7 @@ import { groupKind, groupName, GroupState, StoredGroupsNotice } from './groups.j
 import { InFlight } from './in-flight.js'
 import { groupApi, PartitionList, recordsUrl, TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { formatSum, MissingNodes } from './missing.js'
+import { formatSum } from './missing.js'
 
 /**
  * @typedef {import('./types.js').Long | null} Offset
@@ -107,28 +107,26 @@ export function Group() {
 function GroupPage({ id }) {
   const { mode, writable } = useSession()
   const list = useList('partition')
-  const [dialog, setDialog] = useState('')
+  const [dialog, setDialog] = useState(/** @type {{form: import('preact').ComponentType<any>, group: GroupDetail} | null} */ (null))
   const result = useApi(groupApi(url('/api/group', list.params), id), usePolling(2000))
   /** @type {GroupDetail | undefined} */
   const group = result.data ?? undefined
-  const isExplained = mode === 'broker' && group !== undefined && group.type !== 'share'
+  const isExplained = mode === 'broker' && result.last !== undefined && result.last.type !== 'share'
   const explanation = useApi(isExplained ? groupApi('/api/group/explanation', id) : null, usePolling(5000))
   /** @type {Explained | undefined} */
-  const explained = explanation.error ? undefined : (explanation.data ?? undefined)
+  const explained = explanation.last
   const commitAgoMs = explained?.commitAgoMs ?? null
-  const close = () => setDialog('')
   const actions =
     writable &&
     group &&
     html`
-    <${Button} icon="refresh" onClick=${() => setDialog('reset')}>Reset offsets<//>
-    <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
+    <${Button} icon="refresh" onClick=${() => setDialog({ form: ResetDialog, group })}>Reset offsets<//>
+    <${Button} icon="trash" onClick=${() => setDialog({ form: DeleteGroupDialog, group })}>Delete<//>`
   return html`<${Page} title=${groupName(id)} crumbs=${[{ label: 'Groups', href: '/groups' }]} actions=${actions}
     badges=${group && html`<${GroupState} state=${group.state} />`}>
     <${Async} of=${result}>
       ${(/** @type {GroupDetail} */ data) => html`<div class="stack">
         <${StoredGroupsNotice} />
-        <${MissingNodes} missing=${data.missing} />
         <${Causes} of=${explanation} />
         <${Stats}>
           <${Stat} label="Lag" value=${formatSum(data.lag, data.unknownPartitions)} />
@@ -152,8 +150,7 @@ function GroupPage({ id }) {
         <//>
       </div>`}
     <//>
-    ${dialog === 'reset' && html`<${ResetDialog} group=${group} onClose=${close} onDone=${result.reload} />`}
-    ${dialog === 'delete' && html`<${DeleteGroupDialog} group=${group} onClose=${close} />`}
+    ${dialog && html`<${dialog.form} group=${dialog.group} onClose=${() => setDialog(null)} onDone=${result.reload} />`}
   <//>`
 }
 

@@ -2,7 +2,7 @@ import { Async, Badge, Card, formatCount, html, Notice, Page, SearchBox, Table, 
 import { toneOf } from './causes.js'
 import { groupUrl, TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { formatSum, MissingNodes } from './missing.js'
+import { formatSum } from './missing.js'
 
 /**
  * @typedef {{id: string, type: string, protocol: string, state: string, members: number | null, topics: string[],
@@ -58,11 +58,10 @@ export function GroupList({ topic }) {
   const list = useList('id')
   const groups = useApi(url('/api/groups', { ...list.params, q: list.text, topic, explain: true }), usePolling(3000))
   const none = topic ? 'No group has committed an offset in this topic.' : 'No groups yet.'
-  const missing = groups.data?.missing ?? []
+  const missing = groups.last?.missing ?? []
   const empty = missing.length > 0 ? 'The nodes that responded have no such group.' : list.text ? 'No group matches the filter.' : none
   return html`<div class="stack">
     <${StoredGroupsNotice} />
-    <${MissingNodes} missing=${missing} />
     <div class="toolbar"><${SearchBox} label="Filter groups" value=${list.query.q ?? ''}
       onChange=${(/** @type {string} */ q) => list.filter({ q })} /></div>
     <${Async} of=${groups}>

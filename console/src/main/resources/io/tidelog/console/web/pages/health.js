@@ -1,6 +1,6 @@
 // Shows the broker's health model. The rules are the broker's, the same as those of `tidelog health`.
 
-import { Badge, Card, ErrorNotice, html, Loading, Notice, plural, Table, useApi, useSession } from '../kit/index.js'
+import { Async, Badge, Card, html, Notice, plural, Table, useApi, useSession } from '../kit/index.js'
 import { TopicLink } from './links.js'
 
 /**
@@ -13,10 +13,9 @@ import { TopicLink } from './links.js'
  * @typedef {import('../kit/index.js').Loaded<Health>} Loaded
  */
 
-/** After a failed poll the old result is dropped, because it may be a green one. @returns {Loaded} */
+/** @returns {Loaded} */
 export function useHealth() {
-  const health = useApi(useSession().mode === 'broker' ? '/api/health/cluster' : null, { everyMs: 5000 })
-  return health.error ? { ...health, data: undefined } : health
+  return useApi(useSession().mode === 'broker' ? '/api/health/cluster' : null, { everyMs: 5000 })
 }
 
 /** @param {Health} health @param {Finding['status']} status */
@@ -54,8 +53,12 @@ function reasonsOf(rows) {
  * One notice for each cause, the worst first, and what is unknown. A group is shown if any of its findings is of these checks.
  * @param {{of: Loaded, checks?: string[]}} props
  */
-export function Findings({ of: { data, error, loading, reload }, checks }) {
-  if (!data) return loading ? html`<${Loading} label="Checking the health…" />` : html`<${ErrorNotice} error=${error} retry=${reload} />`
+export function Findings({ of, checks }) {
+  return html`<${Async} of=${of} label="Checking the health…">${(/** @type {Health} */ data) => notices(data, checks)}<//>`
+}
+
+/** @param {Health} data @param {string[]} [checks] */
+function notices(data, checks) {
   const groups = data.groups
     .map(({ status, finding, consequences }) => ({ status, rows: [finding, ...consequences].map((index) => data.findings[index]) }))
     .filter(({ status, rows }) => status !== 'ok' && rows.some(({ check }) => !checks || checks.includes(check)))

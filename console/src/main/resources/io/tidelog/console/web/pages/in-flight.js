@@ -1,7 +1,6 @@
 import { Async, Badge, Card, formatCount, formatDuration, html, Notice, Table, useApi } from '../kit/index.js'
 import { groupApi, recordsUrl } from './links.js'
 import { usePolling } from './lists.js'
-import { MissingNodes } from './missing.js'
 
 /**
  * @typedef {import('./types.js').Long} Long
@@ -55,8 +54,7 @@ export function InFlight({ group }) {
       const records = data.partitions.reduce((sum, one) => sum + one.acquired + one.available + one.delayed + one.archiving, 0)
       const stuck = data.partitions.find((one) => one.deadLetterError !== null)
       const scope = data.total > data.partitions.length ? ` in ${data.partitions.length} of ${data.total} partitions` : ''
-      return html`<${MissingNodes} missing=${data.missing} />
-        ${stuck && html`<${Notice} tone="bad" title="Dead letters cannot be written">${stuck.deadLetterError}<//>`}
+      return html`${stuck && html`<${Notice} tone="bad" title="Dead letters cannot be written">${stuck.deadLetterError}<//>`}
         <${Card} title="In flight" subtitle=${`Delivered and not finished${scope}: ${formatCount(records)}`} flush>
           <${Table} label="In flight" rows=${rows} columns=${COLUMNS} pageSize=${20} empty="No record is in flight."
             rowKey=${(/** @type {Row} */ row) => `${row.window.topic}:${row.window.partition}:${row.firstOffset}`} />

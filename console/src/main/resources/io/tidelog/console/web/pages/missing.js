@@ -1,12 +1,6 @@
 // What is unknown because a node of the cluster did not respond.
 
-import { formatCount, html, Notice } from '../kit/index.js'
-
-/** @param {{missing?: import('./types.js').Missing[]}} props */
-export function MissingNodes({ missing = [] }) {
-  if (missing.length === 0) return null
-  return html`<${Notice} tone="warn" title="This view is incomplete">${missing.map(({ reason }) => reason).join(' ')}<//>`
-}
+import { formatCount } from '../kit/index.js'
 
 /**
  * A sum over partitions, of which some may be unknown.

@@ -93,9 +93,9 @@ export function Overview() {
   const { mode, inCluster } = useSession()
   const isLive = mode === 'broker'
   const totals = useApi('/api/overview', usePolling(5000))
-  const broker = useApi(isLive && totals.data?.mayDescribeCluster ? '/api/broker' : null, { everyMs: 5000 })
+  const broker = useApi(isLive && totals.last?.mayDescribeCluster ? '/api/broker' : null, { everyMs: 5000 })
   /** @type {BrokerState | undefined} */
-  const state = broker.data ?? undefined
+  const state = totals.error ? broker.last : broker.data
   const health = useHealth()
   const isUnready = state && !state.ready
   const groups = useGroupProblems()

@@ -1,5 +1,5 @@
 // Reads records. The server does bounded work per request, so a search is a series of requests.
-import { api, url, useEffect, useRef, useState } from '../kit/index.js'
+import { api, url, useCaveat, useEffect, useRef, useState } from '../kit/index.js'
 
 /**
  * @typedef {import('./types.js').Entry} Entry
@@ -109,6 +109,7 @@ export function useRecords(params, pageSize, isTail) {
     start(NOTHING)
     return () => running.current?.abort()
   }, [JSON.stringify(params), pageSize, isTail])
+  useCaveat({ missing: state.missing })
 
   return {
     ...state,

@@ -21,7 +21,6 @@ import {
 } from '../kit/index.js'
 import { DownloadDialog } from './download-dialog.js'
 import { onValue, toLocalInput } from './lists.js'
-import { MissingNodes } from './missing.js'
 import { numberOptions } from './payload.js'
 import { useRecords } from './record-reader.js'
 import { RecordTable } from './record-table.js'
@@ -68,7 +67,6 @@ export function Records({ topic }) {
   }
   return html`<div class="stack">
     <${Filters} query=${query} isTail=${isTail} apply=${apply} />
-    <${MissingNodes} missing=${reader.missing} />
     ${reader.undecoded && html`<${Notice} tone="warn" title="The search could not see the fields of some records">${reader.undecoded}<//>`}
     <${Card} flush>
       <div class="records-bar">

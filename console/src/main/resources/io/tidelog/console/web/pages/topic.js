@@ -23,7 +23,7 @@ import { GroupList } from './groups.js'
 import { StaleMetadata } from './health.js'
 import { logUrl, recordsUrl, topicUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { formatSum, MissingNodes } from './missing.js'
+import { formatSum } from './missing.js'
 import { ProduceDialog } from './produce-dialog.js'
 import { Records } from './records.js'
 import { LAG_COLUMN, REPLICA_COLUMNS, ReplicationBadge } from './replicas.js'
@@ -42,7 +42,8 @@ import { TopicBadges } from './topics.js'
 export function Topic({ params: { topic: name } }) {
   const { mode, writable } = useSession()
   const [query] = useQuery()
-  const [dialog, setDialog] = useState('')
+  // A dialog keeps the topic that it was opened for, and so its draft, if the topic is deleted or a poll fails.
+  const [dialog, setDialog] = useState(/** @type {{form: import('preact').ComponentType<any>, topic: TopicRow} | null} */ (null))
   const [changes, setChanges] = useState(0)
   const result = useApi(url('/api/topics/:topic', { topic: name }), usePolling(5000))
   /** @type {TopicRow | undefined} */
@@ -56,10 +57,10 @@ export function Topic({ params: { topic: name } }) {
   ]
   const tab = tabs.find(({ id }) => id === query.tab)?.id ?? 'records'
   const dialogProps = {
-    topic,
-    onClose: () => setDialog(''),
+    topic: dialog?.topic,
+    onClose: () => setDialog(null),
     onDone: () => {
-      setDialog('')
+      setDialog(null)
       setChanges(changes + 1)
       result.reload()
     }
@@ -69,9 +70,9 @@ export function Topic({ params: { topic: name } }) {
     topic &&
     !topic.internal &&
     html`
-    <${Button} kind="primary" icon="plus" onClick=${() => setDialog('produce')}>Produce<//>
-    <${Button} onClick=${() => setDialog('partitions')}>Add partitions<//>
-    <${Button} icon="trash" onClick=${() => setDialog('delete')}>Delete<//>`
+    <${Button} kind="primary" icon="plus" onClick=${() => setDialog({ form: ProduceDialog, topic })}>Produce<//>
+    <${Button} onClick=${() => setDialog({ form: AddPartitionsDialog, topic })}>Add partitions<//>
+    <${Button} icon="trash" onClick=${() => setDialog({ form: DeleteTopicDialog, topic })}>Delete<//>`
   const subtitle =
     topic &&
     html`${plural(topic.partitions, 'partition')} ·${' '}
@@ -94,9 +95,7 @@ export function Topic({ params: { topic: name } }) {
         ${tab === 'configs' && html`<${TopicConfigs} topic=${name} />`}
       </div>`}
     <//>
-    ${dialog === 'produce' && html`<${ProduceDialog} ...${dialogProps} />`}
-    ${dialog === 'partitions' && html`<${AddPartitionsDialog} ...${dialogProps} />`}
-    ${dialog === 'delete' && html`<${DeleteTopicDialog} ...${dialogProps} />`}
+    ${dialog && html`<${dialog.form} ...${dialogProps} />`}
   <//>`
 }
 
@@ -141,8 +140,7 @@ function Partitions({ topic }) {
   // The page of a partition has these too.
   const omitted = inCluster ? ['Last stable offset', 'Segments'] : []
   const shown = columns.filter(({ title }) => !omitted.includes(title))
-  return html`<${MissingNodes} missing=${partitions.data?.missing} />
-  <${Async} of=${partitions}>
+  return html`<${Async} of=${partitions}>
     ${(/** @type {{partitions: PartitionRow[], total: number}} */ data) => html`<${Card} flush>
       <${Table} label="Partitions" rows=${data.partitions} rowKey="partition" columns=${shown} ...${list.table} />
       <${Pager} list=${list} total=${data.total} />

@@ -19,7 +19,7 @@ import {
 import { StaleMetadata } from './health.js'
 import { TopicLink } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { formatSum, MissingNodes } from './missing.js'
+import { formatSum } from './missing.js'
 import { CreateTopicDialog } from './topic-dialogs.js'
 
 /** @typedef {import('./types.js').TopicRow} TopicRow */
@@ -56,7 +56,6 @@ export function Topics() {
   return html`<${Page} title="Topics" subtitle=${topics.data && plural(topics.data.total, 'topic')} actions=${actions}>
     <div class="stack">
       ${inCluster && html`<${StaleMetadata} />`}
-      <${MissingNodes} missing=${topics.data?.missing} />
       <div class="toolbar">
         <${SearchBox} label="Filter topics" value=${list.query.q ?? ''} onChange=${(/** @type {string} */ q) => list.filter({ q })} />
         <${Checkbox} label="Show internal topics" checked=${list.query.internal === 'true'}

@@ -15,7 +15,6 @@ import {
 } from '../kit/index.js'
 import { logUrl, PartitionList, recordsUrl } from './links.js'
 import { Pager, useList, usePolling } from './lists.js'
-import { MissingNodes } from './missing.js'
 
 /**
  * @typedef {import('./types.js').Long} Long
@@ -33,10 +32,7 @@ export function Transactions() {
   const polling = usePolling(3000)
   const transactions = useApi(url('/api/transactions', { ...list.params, q: list.text, open: list.query.open }), polling)
   const open = useApi('/api/transactions/open?limit=1000', polling)
-  /** @type {import('./types.js').Missing[]} */
-  const reported = [...(transactions.data?.missing ?? []), ...(open.data?.missing ?? [])]
-  const missing = [...new Map(reported.map((one) => [one.node, one])).values()]
-  const none = missing.length > 0 ? 'The nodes that responded have no transactional ids.' : 'No transactional ids yet.'
+  const none = transactions.last?.missing.length > 0 ? 'The nodes that responded have no transactional ids.' : 'No transactional ids yet.'
   /** @param {number} now @returns {import('../kit/index.js').Column<Transaction>[]} */
   const columns = (now) => [
     { title: 'Transactional id', sortKey: 'id', cell: (row) => html`<span class="break">${row.id}</span>` },
@@ -54,7 +50,6 @@ export function Transactions() {
   ]
   return html`<${Page} title="Transactions" subtitle="Each transactional id with the state of its current or last transaction.">
     <div class="stack">
-      <${MissingNodes} missing=${missing} />
       <div class="toolbar">
         <${SearchBox} label="Filter transactional ids" value=${list.query.q ?? ''}
           onChange=${(/** @type {string} */ q) => list.filter({ q })} />

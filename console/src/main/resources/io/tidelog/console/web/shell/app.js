@@ -96,8 +96,8 @@ export function App({ routes }) {
     document.addEventListener('click', followLink)
     document.addEventListener('keydown', focusSearch)
   }, [])
-  if (!session.data) return html`<main class="centered"><${Async} of=${session} /></main>`
-  return session.data.needsLogin
-    ? html`<${Login} methods=${session.data.methods} onLogin=${session.reload} />`
-    : html`<${Shell} routes=${routes} session=${session.data} onLogout=${session.reload} />`
+  if (!session.last) return html`<main class="centered"><${Async} of=${session} /></main>`
+  return session.last.needsLogin
+    ? html`<${Login} methods=${session.last.methods} onLogin=${session.reload} />`
+    : html`<${Shell} routes=${routes} session=${session.last} onLogout=${session.reload} />`
 }

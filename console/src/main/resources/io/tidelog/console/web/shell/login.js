@@ -13,7 +13,7 @@ export function Login({ methods, onLogin }) {
   const [method, setMethod] = useState(methods[0])
   const form = useRef(/** @type {HTMLFormElement | null} */ (null))
   const login = useAction(async (/** @type {FormData} */ fields) => {
-    await api.post('/api/session', Object.fromEntries(fields))
+    await api.query('/api/session', Object.fromEntries(fields))
     onLogin()
   })
   useLayoutEffect(() => {
