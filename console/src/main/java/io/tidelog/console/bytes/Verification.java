@@ -1,6 +1,7 @@
 package io.tidelog.console.bytes;
 
 import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.heal.ColdCheck;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicId;
@@ -39,6 +40,8 @@ final class Verification implements Runnable {
 
   /** Leaves disk bandwidth to the clients of a live broker. */
   private static final long LIVE_BYTES_PER_SECOND = 256L << 20;
+
+  private static final int CHECK_STEP_BYTES = 4 << 20;
 
   /** These describe the normal work of a running broker. */
   private static final Set<FindingKind> NORMAL_WHILE_LIVE =
@@ -156,6 +159,7 @@ final class Verification implements Runnable {
       Set<Identity> first = findings.stream().map(Identity::of).collect(Collectors.toSet());
       report = pass(2);
       findings = whileLive(report).stream().filter(it -> first.contains(Identity.of(it))).toList();
+      reportToBroker(findings);
     }
     List<Row> rows =
         findings.stream()
@@ -175,6 +179,23 @@ final class Verification implements Runnable {
         null);
   }
 
+  /** The broker checks each corrupt segment as its scrub would, so that its health knows too. */
+  private void reportToBroker(List<Finding> findings) throws IOException {
+    Set<Path> corrupt =
+        findings.stream()
+            .filter(finding -> finding.severity() == Severity.DAMAGE)
+            .map(Finding::file)
+            .collect(Collectors.toSet());
+    for (InspectedSegment segment : log.segments()) {
+      if (corrupt.contains(segment.path(SegmentFiles.LOG))) {
+        ColdCheck check = new ColdCheck(log.live(), segment.baseOffset(), log.endOf(segment));
+        for (int bytes; (bytes = check.step(CHECK_STEP_BYTES)) > 0; ) {
+          pauseFor(bytes);
+        }
+      }
+    }
+  }
+
   private VerifyReport pass(int pass) throws IOException {
     status = Status.of(State.RUNNING, pass, 0, status.totalBytes, null);
     VerifyOptions options = VerifyOptions.batches().withThreads(1).withListener(this::progress);
@@ -192,6 +213,10 @@ final class Verification implements Runnable {
   private void progress(long doneBytes, long totalBytes) {
     long newBytes = doneBytes - status.doneBytes;
     status = Status.of(State.RUNNING, status.pass, doneBytes, totalBytes, null);
+    pauseFor(newBytes);
+  }
+
+  private void pauseFor(long newBytes) {
     long pauseMicros = log.live() == null ? 0 : newBytes * 1_000_000 / LIVE_BYTES_PER_SECOND;
     try {
       if (cancelled.await(pauseMicros, TimeUnit.MICROSECONDS)) {

@@ -8,9 +8,9 @@
  *
  * <p>Uses: broker.node, console.backend, console.records, disk, handler.common, http, metrics,
  * record, record.compress, replica, schemas, schemas.format, security.acl, storage.checkpoint,
- * storage.compaction, storage.config, storage.ids, storage.log, storage.producer, storage.readonly,
- * storage.scan, storage.segment, storage.store, storage.tools.explain, storage.tools.verify,
- * storage.view, Kafka's error codes and compression streams, slf4j.
+ * storage.compaction, storage.config, storage.heal, storage.ids, storage.log, storage.producer,
+ * storage.readonly, storage.scan, storage.segment, storage.store, storage.tools.explain,
+ * storage.tools.verify, storage.view, Kafka's error codes and compression streams, slf4j.
  *
  * <p>Threads: a request runs on a console thread and opens segment files for itself. At most one
  * verification and one replay of producer state run, each on a thread of its own.

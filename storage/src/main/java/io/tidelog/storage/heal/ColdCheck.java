@@ -24,8 +24,14 @@ public final class ColdCheck {
   private record Place(Segment segment, Boundary boundary) {}
 
   public ColdCheck(PartitionLog log) {
+    this(log, 0, log.view().end());
+  }
+
+  /** Checks only the offsets from {@code from} to before {@code end}. */
+  public ColdCheck(PartitionLog log, long from, long end) {
     this.log = log;
-    this.end = log.view().end();
+    this.next = from;
+    this.end = end;
   }
 
   /** Whether some of those records are still in the log, and not checked yet. */

@@ -91,7 +91,7 @@ export function VerifyButton({ verification: { status, toggle } }) {
   return html`<${Button}
     small
     icon=${isRunning ? 'close' : 'play'}
-    title="Compares every batch with its CRC, and the indexes with the log. It changes nothing."
+    title="Compares every batch with its CRC, and the indexes with the log. It changes no record."
     busy=${toggle.busy}
     onClick=${() => toggle.run()}
     >${isRunning ? 'Cancel' : 'Run verify'}<//
