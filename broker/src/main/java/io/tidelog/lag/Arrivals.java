@@ -85,6 +85,11 @@ final class Arrivals {
       return (double) (timesMs[i + 1] - timesMs[i - 1]) / (nowMs - timesMs[i + 1] + LEAST_GAP_MS);
     }
 
+    /** Like {@link #ageMs}, but the timestamp of a record before all samples does not count. */
+    long confirmedAgeMs(long offset, @Nullable Long byTimestampMs, long nowMs) {
+      return ageMs(offset, ends.length > 0 && ends[0] <= offset ? byTimestampMs : null, nowMs);
+    }
+
     /** The age by the record's timestamp if the samples allow it, or else the least they allow. */
     long ageMs(long offset, @Nullable Long byTimestampMs, long nowMs) {
       int after = 0;
@@ -140,6 +145,12 @@ final class Arrivals {
   synchronized long ageMs(Partition leader, long offset, @Nullable Long byTimestampMs) {
     long nowMs = nowMs();
     return sampled(leader, nowMs).ageMs(offset, byTimestampMs, nowMs);
+  }
+
+  /** The same, as far as this leader has seen it. */
+  synchronized long confirmedAgeMs(Partition leader, long offset, @Nullable Long byTimestampMs) {
+    long nowMs = nowMs();
+    return sampled(leader, nowMs).confirmedAgeMs(offset, byTimestampMs, nowMs);
   }
 
   private Timeline sampled(Partition leader, long nowMs) {

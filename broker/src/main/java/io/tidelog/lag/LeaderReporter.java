@@ -88,7 +88,7 @@ record LeaderReporter(
       FirstRecord first = FirstRecord.from(leader, from, inquiry != null && !inquiry.skipsCrc());
       Long openMs =
           inquiry != null && view.stable() < view.highWatermark()
-              ? Long.valueOf(ageOf(leader, FirstRecord.from(leader, view.stable(), false)))
+              ? Long.valueOf(openMs(leader, FirstRecord.from(leader, view.stable(), false)))
               : null;
       long end = view.highWatermark();
       long next = Math.min(first.offset(), end);
@@ -118,6 +118,11 @@ record LeaderReporter(
 
   private long ageOf(Partition leader, FirstRecord record) {
     return arrivals.ageMs(leader, record.offset(), ageByTimestamp(record));
+  }
+
+  /** A transaction that began minutes ago may hold a record with a timestamp of years ago. */
+  private long openMs(Partition leader, FirstRecord first) {
+    return arrivals.confirmedAgeMs(leader, first.offset(), ageByTimestamp(first));
   }
 
   private @Nullable Long ageByTimestamp(FirstRecord record) {

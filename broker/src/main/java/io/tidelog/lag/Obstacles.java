@@ -117,7 +117,7 @@ final class Obstacles {
         Kind.OPEN_TRANSACTION,
         "An open transaction holds the group back, because it reads only committed records.",
         part ->
-            "In %s, a transaction has been open at offset %d for %s, and the log ends at %d."
+            "In %s, a transaction has been open at offset %d for at least %s, and the log ends at %d."
                 .formatted(
                     part.name(),
                     part.log().stable(),

@@ -30,4 +30,13 @@ class ArrivalsTest {
     assertThat(timeline.ageMs(7, MONTH_MS, 5_000)).isEqualTo(MONTH_MS);
     assertThat(timeline.ageMs(7, null, 5_000)).isEqualTo(5_000);
   }
+
+  @Test
+  void a_confirmed_age_trusts_a_timestamp_only_between_two_samples() {
+    Arrivals.Timeline timeline = new Arrivals.Timeline();
+    timeline.add(0, 100);
+    timeline.add(4_000, 200);
+    assertThat(timeline.confirmedAgeMs(7, MONTH_MS, 5_000)).isEqualTo(5_000);
+    assertThat(timeline.confirmedAgeMs(150, 3_000L, 5_000)).isEqualTo(3_000);
+  }
 }

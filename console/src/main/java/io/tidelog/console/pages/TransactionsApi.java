@@ -44,6 +44,8 @@ final class TransactionsApi {
   /**
    * @param transactionalId null if no coordinator tracks the transaction, or the user may not
    *     describe its id
+   * @param started by the coordinator's clock; null if the id is. The producer chooses {@code
+   *     lastTimestamp}, so it says nothing about the age.
    */
   record Open(
       String topic,
@@ -53,7 +55,8 @@ final class TransactionsApi {
       long producerId,
       int producerEpoch,
       long lastTimestamp,
-      String transactionalId) {}
+      String transactionalId,
+      Long started) {}
 
   record OpenTransactions(List<Open> open, int total, long now, List<Missing> missing) {}
 
@@ -155,13 +158,15 @@ final class TransactionsApi {
                 open.producerId(),
                 open.producerEpoch(),
                 open.lastTimestampMs(),
-                isTracked ? known.id() : null));
+                isTracked ? known.id() : null,
+                isTracked ? row(known).started() : null));
       }
     }
+    // One that no coordinator tracks may be hanging, so it comes first.
+    Comparator<Open> oldestFirst =
+        Comparator.comparing(Open::started, Comparator.nullsFirst(Comparator.<Long>naturalOrder()))
+            .thenComparingLong(Open::lastTimestamp);
     return new OpenTransactions(
-        listing.pageOf(all, Comparator.comparingLong(Open::lastTimestamp)),
-        all.size(),
-        clock.millis(),
-        cluster.missing());
+        listing.pageOf(all, oldestFirst), all.size(), clock.millis(), cluster.missing());
   }
 }

@@ -61,7 +61,7 @@ function TransactionsCard({ partition, log }) {
     },
     { title: 'Producer id', numeric: true, cell: (row) => row.producerId },
     { title: 'Epoch', numeric: true, cell: (row) => row.epoch },
-    { title: 'Last write', wide: true, cell: (row) => html`<${Time} ms=${row.lastTimestamp} />` },
+    { title: 'Last record timestamp', wide: true, cell: (row) => html`<${Time} ms=${row.lastTimestamp} />` },
   ]
   return html`<${Card}
     title=${plural(log.openTransactions ?? 0, 'open transaction')}

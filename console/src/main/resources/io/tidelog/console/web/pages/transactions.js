@@ -3,7 +3,6 @@ import {
   Badge,
   Card,
   Checkbox,
-  formatAgo,
   formatCount,
   formatDuration,
   html,
@@ -20,7 +19,7 @@ import { Pager, useList, usePolling } from './lists.js'
  * @typedef {import('./types.js').Long} Long
  * @typedef {{id: string, producerId: Long, producerEpoch: number, state: string, started: number | null, timeoutMs: number,
  *   partitions: import('./types.js').TopicPartitions[]}} Transaction
- * @typedef {{topic: string, partition: number, firstOffset: Long, endOffset: Long, producerId: Long, lastTimestamp: number,
+ * @typedef {{topic: string, partition: number, firstOffset: Long, endOffset: Long, producerId: Long, started: number | null,
  *   transactionalId: string | null}} Open
  */
 
@@ -87,6 +86,7 @@ function OpenInPartitions({ open, total, now }) {
     {
       title: 'First offset',
       numeric: true,
+      wide: true,
       cell: (row) => html`<a href=${recordsUrl(row.topic, row.partition, row.firstOffset)}>${String(row.firstOffset)}</a>`
     },
     {
@@ -95,7 +95,7 @@ function OpenInPartitions({ open, total, now }) {
       wide: true,
       cell: (row) => formatCount(String(BigInt(row.endOffset) - BigInt(row.firstOffset)))
     },
-    { title: 'Last write', numeric: true, wide: true, cell: (row) => formatAgo(row.lastTimestamp, now) }
+    { title: 'Open for', numeric: true, cell: (row) => (row.started === null ? 'unknown' : formatDuration(Math.max(0, now - row.started))) }
   ]
   const subtitle = [
     'A read_committed consumer stops at the first offset of the oldest one.',
