@@ -410,6 +410,22 @@ public final class Cluster {
     return lags;
   }
 
+  /** The other partitions of the topics in which a group has committed these. */
+  public List<TopicPartition> uncommitted(Set<TopicPartition> committed) throws IOException {
+    Set<String> seen = new HashSet<>();
+    List<TopicPartition> others = new ArrayList<>();
+    for (TopicPartition partition : committed) {
+      if (has(partition) && seen.add(partition.topic())) {
+        TopicData topic = topic(partition.topic());
+        topic.indexes().stream()
+            .map(topic::nameOf)
+            .filter(other -> !committed.contains(other))
+            .forEach(others::add);
+      }
+    }
+    return others;
+  }
+
   /** The number of a group's partitions that exist, and whose lag is unknown. */
   public int unknownIn(Lag lag) throws IOException {
     int unknown = 0;

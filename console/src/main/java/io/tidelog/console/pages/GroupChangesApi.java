@@ -42,7 +42,7 @@ final class GroupChangesApi {
 
   /**
    * @param value the offset, the time or the shift
-   * @param topic null for all partitions with a committed offset
+   * @param topic null for each topic with a committed offset
    * @param partitions null for all partitions of the topic
    */
   record Reset(Target to, Long value, String topic, List<Integer> partitions) {}
@@ -161,6 +161,10 @@ final class GroupChangesApi {
         if (cluster.has(partition)) {
           selected.add(partition);
         }
+      }
+      // A shift needs a committed offset to start from.
+      if (reset.to() != Target.SHIFT) {
+        selected.addAll(cluster.uncommitted(committed.keySet()));
       }
     } else {
       TopicData topic = cluster.topic(reset.topic());

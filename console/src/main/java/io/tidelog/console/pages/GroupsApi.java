@@ -88,6 +88,8 @@ final class GroupsApi {
       String clientId) {}
 
   /**
+   * @param uncommittedPartitions those of its topics that the lag lacks, because the group has
+   *     committed no offset in them
    * @param offsets a page of the partitions that are assigned or have a committed offset
    * @param total the number of those partitions
    */
@@ -98,6 +100,7 @@ final class GroupsApi {
       String state,
       Long lag,
       int unknownPartitions,
+      int uncommittedPartitions,
       List<Member> members,
       List<TopicLag> topics,
       List<OffsetRow> offsets,
@@ -260,6 +263,7 @@ final class GroupsApi {
         group.state(),
         lag.total(),
         cluster.unknownIn(lag),
+        cluster.uncommitted(lag.committed().keySet()).size(),
         members.map(all -> all.stream().map(GroupsApi::member).toList()).orElse(null),
         byTopic(lag),
         offsets,

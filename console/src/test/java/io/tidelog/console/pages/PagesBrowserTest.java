@@ -235,7 +235,7 @@ class PagesBrowserTest {
     assertThat(clients.get("/api/groups").at("/groups/0/lag").asInt()).isEqualTo(25);
     BROWSER.screenshot("reset");
     BROWSER.clickText("Commit these offsets");
-    BROWSER.awaitText(".chart figcaption", "40");
+    BROWSER.awaitText(".chart figcaption", "120");
     BROWSER.expectError("404"); // A poll may overtake the deletion.
     BROWSER.clickText("Delete");
     BROWSER.clickText("Delete group");

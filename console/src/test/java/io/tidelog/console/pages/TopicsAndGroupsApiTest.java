@@ -209,7 +209,7 @@ class TopicsAndGroupsApiTest {
     String id = "?id=..%2Freset";
     Map<Map<String, Object>, List<String>> plans =
         Map.of(
-            Map.of("to", "beginning"), List.of("0"),
+            Map.of("to", "beginning"), List.of("0", "0"),
             Map.of("to", "end", "topic", "orders"), List.of("10", "10"),
             Map.of("to", "shift", "value", -1), List.of("3"),
             Map.of("to", "shift", "value", Long.MAX_VALUE), List.of("10"),

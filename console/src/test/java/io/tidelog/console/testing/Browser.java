@@ -220,7 +220,13 @@ public final class Browser implements BeforeEachCallback, AfterEachCallback {
   public void skipToText(Duration timers, String css, String text) {
     await(
         "\"" + text + "\" in " + css,
-        () -> shows(css, text) || script("fireTimers(arguments[0])", timers.toMillis()) != null);
+        () -> {
+          boolean isShown = shows(css, text);
+          if (!isShown) {
+            script("fireTimers(arguments[0])", timers.toMillis());
+          }
+          return isShown;
+        });
   }
 
   public void await(String what, BooleanSupplier condition) {

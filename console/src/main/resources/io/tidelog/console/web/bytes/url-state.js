@@ -1,4 +1,4 @@
-import { useLayoutEffect, useQuery, useRef, useState } from '../kit/index.js'
+import { currentSearch, useLayoutEffect, useQuery, useRef, useState } from '../kit/index.js'
 
 const WRITE_DELAY_MS = 200
 
@@ -22,14 +22,14 @@ export function useUrlState() {
     }
     const timer = setTimeout(() => {
       setQuery(pending)
-      written.current = location.search
+      written.current = currentSearch()
       setPending((now) => (now === pending ? null : now))
     }, WRITE_DELAY_MS)
     return () => clearTimeout(timer)
   }, [pending])
   // Changes that were meant for one URL must not leak into the next one.
   useLayoutEffect(() => {
-    if (location.search !== written.current) {
+    if (currentSearch() !== written.current) {
       setPending(null)
     }
     written.current = null

@@ -4,8 +4,16 @@ import { useCallback, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 
 const NAVIGATED = 'tidelog-navigated'
 
+/** A longer query goes into the fragment, which a browser does not send. Servers and proxies reject a long request line. */
+const MAX_QUERY_LENGTH = 2000
+
+/** The query of the current URL, with its question mark. */
+export function currentSearch() {
+  return location.hash.startsWith('#?') ? location.hash.slice(1) : location.search
+}
+
 function here() {
-  return location.pathname + location.search
+  return location.pathname + currentSearch()
 }
 
 /**
@@ -14,8 +22,9 @@ function here() {
  */
 export function navigate(address, { replace = false } = {}) {
   const oldPath = location.pathname
-  if (replace || address === here()) history.replaceState(null, '', address)
-  else history.pushState(null, '', address)
+  const target = address.replace(/\?.*/s, (query) => (query.length > MAX_QUERY_LENGTH ? `#${query}` : query))
+  if (replace || address === here()) history.replaceState(null, '', target)
+  else history.pushState(null, '', target)
   if (location.pathname !== oldPath) window.scrollTo(0, 0)
   window.dispatchEvent(new Event(NAVIGATED))
 }
@@ -31,7 +40,7 @@ export function useLocation() {
     update()
     return () => abort.abort()
   }, [])
-  return { path: location.pathname, search: location.search }
+  return { path: location.pathname, search: currentSearch() }
 }
 
 /**
@@ -42,7 +51,7 @@ export function useQuery() {
   const { search } = useLocation()
   const values = useMemo(() => Object.fromEntries(new URLSearchParams(search)), [search])
   const set = useCallback((/** @type {Record<string, unknown>} */ changes, { push = false } = {}) => {
-    const query = new URLSearchParams(location.search)
+    const query = new URLSearchParams(currentSearch())
     for (const [name, value] of Object.entries(changes)) {
       if (value === null || value === undefined || value === '') query.delete(name)
       else query.set(name, String(value))

@@ -1,10 +1,11 @@
 import { Fragment } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { Button } from './controls.js'
 import { Empty } from './feedback.js'
 import { formatCount } from './format.js'
 import { classes, html } from './html.js'
 import { Icon } from './icons.js'
+import { Facts } from './layout.js'
 
 /** @import { Children } from './html.js' */
 
@@ -16,12 +17,13 @@ import { Icon } from './icons.js'
  * @property {(row: R) => unknown} [sort] the value to sort by
  * @property {string} [sortKey] instead of `sort`, where the server sorts: what `onSort` gets
  * @property {boolean} [numeric] aligned to the right
- * @property {boolean} [wide] hidden on a narrow screen
+ * @property {boolean} [wide] on a narrow screen, it moves into the details of its row
  * @property {string} [class]
  */
 
 /** @typedef {{ title: string, descending?: boolean }} Order */
 
+const NARROW = matchMedia('(max-width: 720px)')
 const COLLATOR = new Intl.Collator('en', { numeric: true })
 
 /**
@@ -44,9 +46,19 @@ function inOrder(rows, columns, order) {
   return valueOf ? [...rows].sort((a, b) => sign * compare(valueOf(a), valueOf(b))) : rows
 }
 
+function useIsNarrow() {
+  const [isNarrow, setNarrow] = useState(NARROW.matches)
+  useLayoutEffect(() => {
+    const update = () => setNarrow(NARROW.matches)
+    NARROW.addEventListener('change', update)
+    return () => NARROW.removeEventListener('change', update)
+  }, [])
+  return isNarrow
+}
+
 /** @param {Column} column */
 function classOf(column) {
-  return classes(column.numeric && 'num', column.wide && 'wide-only', column.class)
+  return classes(column.numeric && 'num', column.class)
 }
 
 /** @param {{ column: Column, order?: Order, onSort: (order: Order) => void }} props */
@@ -98,12 +110,18 @@ function Row({ row, columns, class: name, detail }) {
  *   sorted?: { key: string, descending?: boolean }, onSort?: (key: string, descending: boolean) => void }} props
  */
 export function Table({
-  label, rows, columns: given, rowKey, rowClass, empty = 'Nothing to show', pageSize = 100, detail, initialSort, sorted, onSort
+  label, rows, columns: given, rowKey, rowClass, empty = 'Nothing to show', pageSize = 100, detail: own, initialSort, sorted, onSort
 }) {
   const [ownOrder, setOrder] = useState(initialSort)
   const [wantedPage, setPage] = useState(0)
+  const isNarrow = useIsNarrow()
   if (rows.length === 0) return typeof empty === 'string' ? html`<${Empty} title=${empty} />` : empty
   const columns = /** @type {Column<R>[]} */ (given.filter(Boolean))
+  const folded = columns.filter((column) => isNarrow && column.wide)
+  const visible = columns.filter((column) => !folded.includes(column))
+  /** @param {R} row */
+  const withFolded = (row) => html`<${Facts} items=${folded.map((column) => [column.title, column.cell(row) ?? '–'])} />${own?.(row)}`
+  const detail = folded.length > 0 ? withFolded : own
   const sortedColumn = sorted && columns.find((column) => column.sortKey === sorted.key)
   const order = onSort ? sortedColumn && { title: sortedColumn.title, descending: sorted.descending } : ownOrder
   const page = Math.min(wantedPage, Math.ceil(rows.length / pageSize) - 1)
@@ -123,12 +141,12 @@ export function Table({
         <thead>
           <tr>
             ${detail && html`<th class="expander"><span class="sr-only">Details</span></th>`}
-            ${columns.map((column) => html`<${Heading} column=${column} order=${order} onSort=${sort} />`)}
+            ${visible.map((column) => html`<${Heading} column=${column} order=${order} onSort=${sort} />`)}
           </tr>
         </thead>
         <tbody>
           ${shown.map(
-            (row, i) => html`<${Row} key=${keyOf(row, i)} row=${row} columns=${columns} class=${rowClass?.(row)} detail=${detail} />`
+            (row, i) => html`<${Row} key=${keyOf(row, i)} row=${row} columns=${visible} class=${rowClass?.(row)} detail=${detail} />`
           )}
         </tbody>
       </table>

@@ -1,6 +1,6 @@
 // The clients that have lately used a topic.
 
-import { Async, Badge, Card, formatAgo, formatBytes, html, Table, url, useApi } from '../kit/index.js'
+import { Async, Badge, Card, Empty, formatAgo, formatBytes, html, Table, url, useApi } from '../kit/index.js'
 import { Pager, useList, usePolling } from './lists.js'
 
 /**
@@ -32,6 +32,10 @@ const COLUMNS = [
   }
 ]
 
+const NONE = html`<${Empty} title="No client is known to use this topic">
+  A broker remembers the clients of the last 15 minutes, but none from before its last startup.
+<//>`
+
 /** @param {{topic: string}} props */
 export function TopicClients({ topic }) {
   const list = useList('')
@@ -40,7 +44,7 @@ export function TopicClients({ topic }) {
     ${(/** @type {{clients: Client[], total: number}} */ data) => html`<${Card} flush>
       <${Table} label="Clients" rows=${data.clients} columns=${COLUMNS} pageSize=${list.table.pageSize}
         rowKey=${(/** @type {Client} */ row) => JSON.stringify([row.clientId, row.user, row.address])}
-        empty="No client has used this topic in the last 15 minutes." />
+        empty=${NONE} />
       <${Pager} list=${list} total=${data.total} />
     <//>`}
   <//>`

@@ -44,7 +44,7 @@ export function Cluster() {
   const health = useHealth()
   /** @param {View} view */
   const content = (view) => html`<div class="stack">
-    <${Findings} of=${health} checks=${['brokers', 'quorum', 'partitions']} />
+    <${Findings} of=${health} />
     <${Totals} ...${view} />
     <${Nodes} ...${view} />
     <${Problems} ...${view} list=${list} />

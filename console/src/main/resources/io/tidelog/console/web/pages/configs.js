@@ -47,6 +47,21 @@ function inUnits(name, value) {
   return name.endsWith('.bytes') && number >= 1024 ? formatBytes(number) : ''
 }
 
+/** The factors of the units that people type, by the end of a config's name. @type {Record<string, Record<string, number>>} */
+const UNITS = {
+  ms: { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 },
+  bytes: Object.fromEntries([...'kmgt'].flatMap((prefix, i) => ['', 'b', 'ib'].map((end) => [prefix + end, 1024 ** (i + 1)])))
+}
+
+/** What to write in place of a value with a unit, such as 7d. @param {string} name @param {string} value */
+export function unitHint(name, value) {
+  const kind = name.slice(name.lastIndexOf('.') + 1)
+  const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*$/.exec(value.toLowerCase()) ?? []
+  const number = Math.round(Number(amount) * UNITS[kind]?.[unit])
+  if (!Number.isSafeInteger(number)) return undefined
+  return `${name} takes a number of ${kind === 'ms' ? 'milliseconds' : 'bytes'}: for ${value.trim()}, write ${number}.`
+}
+
 /** @param {{config: Config}} props */
 function Value({ config }) {
   if (config.sensitive) return html`<${Badge}>hidden<//>`
@@ -130,16 +145,17 @@ function EditDialog({ address, config, onClose, onDone }) {
   const [isRemoved, setRemoved] = useState(false)
   const [isConfirmed, setConfirmed] = useState(false)
   const mayDelete = DELETES_RECORDS.includes(config.name)
+  const hint = isRemoved ? undefined : unitHint(config.name, value)
   const save = useAction(async () => {
     await api.patch(address, { configs: { [config.name]: isRemoved ? null : value } })
     toast(`Changed ${config.name}.`, 'good')
     onDone()
   })
   return html`<${Dialog} title=${config.name} submitLabel="Save" onSubmit=${save.run} onClose=${onClose} busy=${save.busy}
-    error=${save.error} disabled=${mayDelete && !isConfirmed}>
+    error=${save.error} disabled=${Boolean(hint) || (mayDelete && !isConfirmed)}>
     <div class="stack">
       <p class="muted small config-doc">${config.documentation}</p>
-      <${Field} label="Value" hint=${inUnits(config.name, value) || `Type: ${config.type}`}>
+      <${Field} label="Value" hint=${inUnits(config.name, value) || `Type: ${config.type}`} error=${hint}>
         <input class="mono" value=${value} disabled=${isRemoved} onInput=${onValue(setValue)} autofocus spellcheck=${false} />
       <//>
       ${config.source === 'topic' && html`<${Checkbox} label="Remove this value and use the broker's" checked=${isRemoved}

@@ -83,7 +83,8 @@ export function ResetDialog({ group, onClose, onDone }) {
     ${
       hasNumber &&
       html`<${Field} label=${to === 'offset' ? 'Offset' : 'Number'} hint=${to === 'shift' ? 'A negative number goes back.' : undefined}>
-      <input required pattern="\\s*-?[0-9]+\\s*" value=${number} onInput=${onValue(setNumber)} />
+      <input required pattern=${to === 'shift' ? ' *-?[0-9]+ *' : ' *[0-9]+ *'}
+        title=${to === 'shift' ? 'A whole number' : 'A whole number, 0 or more'} value=${number} onInput=${onValue(setNumber)} />
     <//>`
     }
     ${to === 'time' && html`<${Field} label="Local time">
@@ -91,12 +92,13 @@ export function ResetDialog({ group, onClose, onDone }) {
     <//>`}
     <${Field} label="Topic">
       <select value=${topic} onChange=${onValue(setTopic)}>
-        <option value="">All with a committed offset</option>
+        <option value="">All topics of the group</option>
         ${group.topics.map((one) => html`<option value=${one.topic}>${one.topic}</option>`)}
       </select>
     <//>
     ${topic && html`<${Field} label="Partitions" hint="For example 0,2.">
-      <input placeholder="All" value=${partitions} onInput=${onValue(setPartitions)} />
+      <input placeholder="All" pattern=" *([0-9]+( *, *[0-9]+)*)? *" title="Numbers, with commas between them"
+        value=${partitions} onInput=${onValue(setPartitions)} />
     <//>`}
   </div>`
   return html`<${Dialog} title="Reset offsets" wide=${plan !== null} submitLabel=${plan ? 'Commit these offsets' : 'Show the plan'}
@@ -108,6 +110,9 @@ export function ResetDialog({ group, onClose, onDone }) {
           <${Notice} tone="warn">
             Nothing has changed yet. After the commit, the group skips or repeats the records between the two offsets.
           <//>
+          ${to === 'shift' && !topic && group.uncommittedPartitions > 0 && html`<${Notice} tone="warn">
+            The plan leaves out ${plural(group.uncommittedPartitions, 'partition')} with no committed offset to add the number to.
+          <//>`}
           <${Table} label="Plan" rows=${plan} rowKey=${(/** @type {Planned} */ row) => `${row.topic}:${row.partition}`}
             columns=${PLAN_COLUMNS} pageSize=${10} />
           <div ref=${back}><${Button} small icon="left" onClick=${() => setPlan(null)}>Change the plan<//></div>

@@ -10,6 +10,7 @@ import {
   formatDuration,
   html,
   Page,
+  plural,
   Stat,
   Stats,
   Table,
@@ -36,7 +37,7 @@ import { formatSum } from './missing.js'
  *   memberId: string | null, clientId: string | null}} OffsetRow
  * @typedef {{id: string, type: string, protocol: string, state: string, lag: Offset, members: Member[] | null,
  *   topics: {topic: string, lag: Offset}[], offsets: OffsetRow[], total: number, unknownPartitions: number,
- *   missing: import('./types.js').Missing[]}} GroupDetail
+ *   uncommittedPartitions: number, missing: import('./types.js').Missing[]}} GroupDetail
  * @typedef {import('./causes.js').Explained} Explained
  */
 
@@ -129,7 +130,8 @@ function GroupPage({ id }) {
         <${StoredGroupsNotice} />
         <${Causes} of=${explanation} />
         <${Stats}>
-          <${Stat} label="Lag" value=${formatSum(data.lag, data.unknownPartitions)} />
+          <${Stat} label="Lag" value=${formatSum(data.lag, data.unknownPartitions)}
+            hint=${data.uncommittedPartitions > 0 && `Leaves out ${plural(data.uncommittedPartitions, 'partition')} with no committed offset`} />
           ${isExplained && html`<${Stat} label="Lag in time" value=${formatDuration(explained?.lagMs)} />
             <${Stat} label="Last commit" value=${commitAgoMs === null ? '–' : formatAgo(0, commitAgoMs)} />`}
           <${Stat} label="Members" value=${formatCount(data.members?.length ?? null)} />

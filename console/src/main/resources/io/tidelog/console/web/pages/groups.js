@@ -23,15 +23,18 @@ export const groupName = (id) => (id === '' ? '(empty id)' : id)
 /** Connect's groups are classic too, so a protocol other than `consumer` is named. @param {{type: string, protocol: string}} group */
 export const groupKind = ({ type, protocol }) => (['', 'consumer', type].includes(protocol) ? type : `${type} (${protocol})`)
 
+/** @param {GroupRow} row */
+function progressOf({ explanation: one, members }) {
+  if (!one) return members === 0 ? html`<${Badge}>no members<//>` : '–'
+  return html`<${Badge} tone=${toneOf(one)} title=${one.summary}>${one.cause.replaceAll('-', ' ')}<//>
+    ${one.problem && html`<div class="muted small break">${one.summary}</div>`}`
+}
+
 /** @type {import('../kit/index.js').Column<GroupRow>[]} */
 const COLUMNS = [
   { title: 'Group', sortKey: 'id', cell: (row) => html`<a class="break" href=${groupUrl(row.id)}>${groupName(row.id)}</a>` },
-  { title: 'State', sortKey: 'state', cell: (row) => html`<${GroupState} state=${row.state} />` },
-  {
-    title: 'Progress',
-    cell: ({ explanation: one }) =>
-      one ? html`<${Badge} tone=${toneOf(one)} title=${one.summary}>${one.cause.replaceAll('-', ' ')}<//>` : '–'
-  },
+  { title: 'State', sortKey: 'state', wide: true, cell: (row) => html`<${GroupState} state=${row.state} />` },
+  { title: 'Progress', cell: progressOf },
   { title: 'Type', wide: true, cell: groupKind },
   {
     title: 'Topics',

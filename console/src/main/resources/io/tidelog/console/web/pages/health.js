@@ -50,18 +50,18 @@ function reasonsOf(rows) {
 }
 
 /**
- * One notice for each cause, the worst first, and what is unknown. A group is shown if any of its findings is of these checks.
- * @param {{of: Loaded, checks?: string[]}} props
+ * One notice for each cause, the worst first, and what is unknown. They are the reasons for the badge.
+ * @param {{of: Loaded}} props
  */
-export function Findings({ of, checks }) {
-  return html`<${Async} of=${of} label="Checking the health…">${(/** @type {Health} */ data) => notices(data, checks)}<//>`
+export function Findings({ of }) {
+  return html`<${Async} of=${of} label="Checking the health…">${notices}<//>`
 }
 
-/** @param {Health} data @param {string[]} [checks] */
-function notices(data, checks) {
+/** @param {Health} data */
+function notices(data) {
   const groups = data.groups
     .map(({ status, finding, consequences }) => ({ status, rows: [finding, ...consequences].map((index) => data.findings[index]) }))
-    .filter(({ status, rows }) => status !== 'ok' && rows.some(({ check }) => !checks || checks.includes(check)))
+    .filter(({ status }) => status !== 'ok')
   if (groups.length === 0) return null
   const unknown = reasonsOf(groups.map(({ rows }) => rows[0]))
   return html`<section class="health-findings" aria-label="Findings">

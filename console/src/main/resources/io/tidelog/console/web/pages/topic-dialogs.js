@@ -1,4 +1,5 @@
 import { api, Dialog, Field, formatBytes, html, navigate, Notice, plural, toast, url, useAction, useState } from '../kit/index.js'
+import { unitHint } from './configs.js'
 import { topicUrl } from './links.js'
 import { onValue } from './lists.js'
 
@@ -16,7 +17,10 @@ function parsePairs(text) {
     .map((line) => {
       const at = line.indexOf('=')
       if (at < 0) throw new Error(`Expected name=value, but found "${line}".`)
-      return [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+      const [name, value] = [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+      const hint = unitHint(name, value)
+      if (hint) throw new Error(hint)
+      return [name, value]
     })
 }
 

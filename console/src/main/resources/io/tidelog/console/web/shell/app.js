@@ -5,6 +5,7 @@ import {
   Async, Button, Card, Empty, followLink, html, matchPath, Notice, Page, SESSION_ENDED, SessionContext, Toasts, useApi,
   useLayoutEffect, useLocation, useRef
 } from '../kit/index.js'
+import { keepFocus } from './focus.js'
 import { Login } from './login.js'
 import { Sidebar } from './sidebar.js'
 
@@ -66,6 +67,11 @@ function Shell({ routes, session, onLogout }) {
     }
     shownPath.current = path
   }, [path])
+  /** Following the link would replace a query in the fragment. @param {Event} event */
+  const skip = (event) => {
+    event.preventDefault()
+    main.current?.focus()
+  }
   const available = routes.filter((route) => (!route.live || session.mode === 'broker') && (!route.cluster || session.inCluster))
   const page = findPage(available, path)
   // Routes of one component with equal parameters are tabs of one page, which keeps its state.
@@ -73,7 +79,7 @@ function Shell({ routes, session, onLogout }) {
   return html`
     <${SessionContext.Provider} value=${session}>
       <div class="shell">
-        <a class="skip-link" href="#main">Skip to the content</a>
+        <a class="skip-link" href="#main" onClick=${skip}>Skip to the content</a>
         <${Sidebar} routes=${available} onLogout=${onLogout} />
         <main id="main" tabindex="-1" ref=${main}>
           <${Boundary} key=${key}>
@@ -95,6 +101,7 @@ export function App({ routes }) {
     window.addEventListener(SESSION_ENDED, session.reload)
     document.addEventListener('click', followLink)
     document.addEventListener('keydown', focusSearch)
+    keepFocus()
   }, [])
   if (!session.last) return html`<main class="centered"><${Async} of=${session} /></main>`
   return session.last.needsLogin
