@@ -9,19 +9,30 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** A disk that can appear full, or reject every change as if its process had died. Thread-safe. */
+/**
+ * A disk that can appear full, or reject every change as if its process had died. It dates the
+ * writes to segments by the test's clock, because retention may count from them. Thread-safe.
+ */
 public final class FaultyDisk extends ForwardingDisk {
+  private final MovableClock clock;
   private final boolean syncs;
+
+  /** The last write to each segment since the first advance. The system's time would be too old. */
+  private final Map<Path, Long> writtenMs = new ConcurrentHashMap<>();
+
   private volatile boolean isFull;
   private volatile boolean isCrashed;
 
   /**
    * @param syncs false if the files need not survive a power failure
    */
-  public FaultyDisk(Disk disk, boolean syncs) {
+  public FaultyDisk(Disk disk, MovableClock clock, boolean syncs) {
     super(disk);
+    this.clock = clock;
     this.syncs = syncs;
   }
 
@@ -54,10 +65,23 @@ public final class FaultyDisk extends ForwardingDisk {
     }
   }
 
+  private void noteWrite(Path file) {
+    if (clock.isAdvanced() && file.toString().endsWith(".log")) {
+      writtenMs.put(file, clock.millis());
+    }
+  }
+
+  @Override
+  public long modifiedMs(Path file) throws IOException {
+    long bySystemMs = super.modifiedMs(file);
+    return writtenMs.getOrDefault(file, bySystemMs);
+  }
+
   @Override
   public void setModifiedMs(Path file, long timeMs) throws IOException {
     requireAlive();
     super.setModifiedMs(file, timeMs);
+    writtenMs.remove(file);
   }
 
   @Override
@@ -72,7 +96,9 @@ public final class FaultyDisk extends ForwardingDisk {
   @Override
   public DiskFile create(Path file) throws IOException {
     requireAlive();
-    return new FaultyFile(super.create(file));
+    DiskFile created = super.create(file);
+    noteWrite(file);
+    return new FaultyFile(created);
   }
 
   @Override
@@ -89,12 +115,16 @@ public final class FaultyDisk extends ForwardingDisk {
   public void rename(Path from, Path to) throws IOException {
     requireAlive();
     super.rename(from, to);
+    Long movedMs = writtenMs.remove(from);
+    writtenMs.compute(to, (_, _) -> movedMs);
+    writtenMs.keySet().removeIf(file -> file.startsWith(from)); // of a deleted or moved partition
   }
 
   @Override
   public void delete(Path path) throws IOException {
     requireAlive();
     super.delete(path);
+    writtenMs.remove(path);
   }
 
   @Override
@@ -141,6 +171,7 @@ public final class FaultyDisk extends ForwardingDisk {
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
       requireSpaceUpTo(position + source.remaining());
+      noteWrite(path());
       file.write(source, position);
     }
 
@@ -151,6 +182,7 @@ public final class FaultyDisk extends ForwardingDisk {
         end += source.remaining();
       }
       requireSpaceUpTo(end);
+      noteWrite(path());
       file.write(sources, position);
     }
 

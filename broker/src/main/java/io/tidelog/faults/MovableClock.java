@@ -14,6 +14,10 @@ public final class MovableClock implements InstantSource {
     offsetMs.addAndGet(durationMs);
   }
 
+  boolean isAdvanced() {
+    return offsetMs.get() > 0;
+  }
+
   @Override
   public long millis() {
     return System.currentTimeMillis() + offsetMs.get();

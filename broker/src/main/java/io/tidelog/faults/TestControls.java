@@ -22,7 +22,11 @@ public record TestControls(MovableClock clock, FaultyDisk disk, InjectedFaults f
    * @param syncs false if the files need not survive a power failure
    */
   public TestControls(boolean syncs) {
-    this(new MovableClock(), new FaultyDisk(new NioDisk(), syncs), new InjectedFaults());
+    this(new MovableClock(), syncs);
+  }
+
+  private TestControls(MovableClock clock, boolean syncs) {
+    this(clock, new FaultyDisk(new NioDisk(), clock, syncs), new InjectedFaults());
   }
 
   /** One run of the broker, from startup to shutdown. Its host makes one call at a time. */

@@ -65,7 +65,7 @@ final class SoakNodes extends ClusterHarness implements AutoCloseable {
 
   private Running startNode(BrokerSettings settings) throws IOException {
     SoakScheduler scheduler = new SoakScheduler(clock);
-    FaultyDisk disk = new FaultyDisk(new NioDisk(), /* syncs= */ false);
+    FaultyDisk disk = new FaultyDisk(new NioDisk(), clock, /* syncs= */ false);
     Broker broker =
         Broker.start(
             settings,
