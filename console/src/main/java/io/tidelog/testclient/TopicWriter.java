@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.header.Header;
@@ -49,7 +51,7 @@ record TopicWriter(RunningBrokers brokers, String name, Wait deadline) {
     request.topics().add(wanted.setReplicationFactor(CreateTopicsRequest.NO_REPLICATION_FACTOR));
     var sent =
         brokers.newest().send(request, CREATE_TOPICS_VERSION, CreateTopicsResponseData.class);
-    var result = deadline.result("Creating the topic", sent).topics().iterator().next();
+    var result = awaitCreation(sent).topics().iterator().next();
     Errors error = Errors.forCode(result.errorCode());
     if (error != Errors.NONE && error != Errors.TOPIC_ALREADY_EXISTS) {
       throw new IllegalArgumentException(
@@ -133,12 +135,18 @@ record TopicWriter(RunningBrokers brokers, String name, Wait deadline) {
           "The topic %s does not exist, and the user lacks the permission CREATE on it."
               .formatted(Escape.of(name)));
     }
-    CompletableFuture<Topic> found = broker.node().autoCreator().findOrCreate(name);
+    return awaitCreation(broker.node().autoCreator().findOrCreate(name));
+  }
+
+  /** Another attempt would only repeat a rejection. */
+  private <T> T awaitCreation(CompletableFuture<T> creation) throws NotYet, InterruptedException {
     try {
-      return deadline.result("Creating the topic", found);
+      return deadline.result("Creating the topic", creation);
     } catch (NotYet failed) {
-      if (found.handle((topic, cause) -> cause).getNow(null) instanceof InvalidTopicException e) {
-        throw new IllegalArgumentException(e.getMessage());
+      Throwable cause = creation.state() == Future.State.FAILED ? creation.exceptionNow() : null;
+      if (cause instanceof InvalidTopicException || cause instanceof PolicyViolationException) {
+        throw new IllegalArgumentException(
+            "Cannot create topic %s: %s".formatted(Escape.of(name), cause.getMessage()));
       }
       throw failed;
     }

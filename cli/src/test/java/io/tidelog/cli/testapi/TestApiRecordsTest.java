@@ -189,6 +189,26 @@ class TestApiRecordsTest {
   }
 
   @Test
+  void retention_by_append_time_counts_from_the_advanced_clock() {
+    ok(
+        "/topics",
+        "{'name':'t','configs':{'retention.ms':'86400000','tidelog.retention.clock':'append'}}");
+    ok("/clock/advance", "{'ms':172800000}");
+    ok("/records/send", "{'topic':'t','value':'YQ=='}");
+
+    ok("/clock/advance", "{'ms':82800000}");
+    assertThat(ok("/records/read", "{'topic':'t'}").findValues("offset")).hasSize(1);
+    ok("/clock/advance", "{'ms':7200000}");
+    assertThat(ok("/records/read", "{'topic':'t'}").findValues("offset")).isEmpty();
+  }
+
+  @Test
+  void a_topic_with_too_many_partitions_is_bad_input_and_not_a_timeout() {
+    assertThat(rejection(400, "/topics", "{'name':'orders','partitions':20000}"))
+        .contains("at most 10000 partitions");
+  }
+
+  @Test
   void a_whole_number_is_accepted_in_any_form() {
     long beforeMs = ok("/faults/clear", "").path("nowMs").asLong();
     ok("/clock/advance", "{'ms':691200000.0}");
