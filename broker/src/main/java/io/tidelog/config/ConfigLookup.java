@@ -298,10 +298,14 @@ public final class ConfigLookup {
     return Boolean.parseBoolean(own.getOrDefault("remote.storage.enable", "false").trim());
   }
 
+  /** A topic's settings once a pause of retention has ended. */
+  LogSettings withoutPause(Altered altered, Map<String, String> own) {
+    return tieredIfSet(logSettings(logValues(altered, own), new ArrayList<>()), own);
+  }
+
   /** Whether neither retention nor compaction applies to a topic with these configs. */
   public boolean keepsAllRecords(ConfigurationsImage image, Map<String, String> own) {
-    LogSettings log =
-        logSettings(logValues(altered(image), own), new ArrayList<>()); // A pause ends.
+    LogSettings log = withoutPause(altered(image), own);
     return !log.compacts()
         && (!log.deletes() || (log.retentionMs() < 0 && log.retentionBytes() < 0));
   }

@@ -68,6 +68,11 @@ public final class ConfigRules {
       throw new UnknownTopicOrPartitionException(
           "The topic '" + topic.name() + "' does not exist.");
     }
+    ConfigLookup.Altered defaults = lookup.altered(image.configs());
+    FeatureSpecs.keptTopic(topic.name(), lookup.startupSettings())
+        .ifPresent(kept ->
+            kept.checkChange(
+                lookup.withoutPause(defaults, stored), lookup.withoutPause(defaults, wanted)));
   }
 
   /** The edit itself validates the values, against the group coordinator's bounds. */
@@ -99,8 +104,22 @@ public final class ConfigRules {
         limits.check();
       }
       lookup.check(altered, Map.of(), Map.of());
+      checkKeptTopics(image, altered);
     } catch (ConfigException | IllegalArgumentException | InvalidConfigurationException e) {
       throw new InvalidRequestException(e.getMessage(), e);
+    }
+  }
+
+  /** Such a topic inherits the defaults that it does not override. */
+  private void checkKeptTopics(MetadataImage image, ConfigLookup.Altered altered) {
+    for (KeptTopic kept : FeatureSpecs.keptTopics(lookup.startupSettings())) {
+      if (image.topics().getTopic(kept.name()) != null) {
+        Map<String, String> own =
+            image.configs().configMapForResource(ConfigLookup.topic(kept.name()));
+        kept.checkChange(
+            lookup.withoutPause(lookup.altered(image.configs()), own),
+            lookup.withoutPause(altered, own));
+      }
     }
   }
 

@@ -119,4 +119,18 @@ public final class FeatureSpecs {
     }
     return Optional.empty();
   }
+
+  /** The topics of enabled features that clients must not delete, truncate or repartition. */
+  public static List<KeptTopic> keptTopics(ServerSettings settings) {
+    return enabledIn(settings).stream()
+        .flatMap(spec ->
+            spec.topics().stream()
+                .filter(topic -> topic.whyKept() != null)
+                .map(topic -> new KeptTopic(topic.name(), spec.name())))
+        .toList();
+  }
+
+  public static Optional<KeptTopic> keptTopic(String name, ServerSettings settings) {
+    return keptTopics(settings).stream().filter(topic -> topic.name().equals(name)).findFirst();
+  }
 }

@@ -7,4 +7,7 @@ import io.tidelog.storage.config.LogSettings;
 public interface SchemaIds {
   /** The rule for one batch of a topic. */
   RecordRule ruleFor(String topic, LogSettings.SchemaValidation parts);
+
+  /** The rule for the batches that clients produce to the registry's own topic. */
+  RecordRule ruleForOwnTopic();
 }

@@ -16,13 +16,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -150,6 +155,20 @@ class DeclaredFeatureTest {
       admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
       eventually(() -> assertThat(admin.listTopics().names().get()).contains("_schemas", "orders"));
       Uuid id = admin.listTopics().namesToListings().get().get("_schemas").topicId();
+
+      var two = NewPartitions.increaseTo(2);
+      var grown = admin.createPartitions(Map.of("_schemas", two, "orders", two)).values();
+      grown.get("orders").get();
+      assertThatThrownBy(grown.get("_schemas")::get).hasMessageContaining("count cannot change");
+      assertThatThrownBy(admin.createPartitions(Map.of("_schemas", two)).all()::get)
+          .hasMessageContaining("count cannot change");
+      var delete =
+          new AlterConfigOp(new ConfigEntry("cleanup.policy", "delete"), AlterConfigOp.OpType.SET);
+      var configs =
+          Map.<ConfigResource, Collection<AlterConfigOp>>of(
+              new ConfigResource(ConfigResource.Type.TOPIC, "_schemas"), List.of(delete));
+      assertThatThrownBy(admin.incrementalAlterConfigs(configs).all()::get)
+          .hasMessageContaining("must not expire");
 
       var byName =
           admin.deleteTopics(List.of("_schemas", "orders", Doorbell.TOPIC)).topicNameValues();

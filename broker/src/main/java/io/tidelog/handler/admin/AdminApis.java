@@ -29,7 +29,6 @@ public final class AdminApis {
   private static final List<ApiKeys> FORWARDED =
       List.of(
           ApiKeys.CREATE_TOPICS,
-          ApiKeys.CREATE_PARTITIONS,
           ApiKeys.DESCRIBE_QUORUM,
           ApiKeys.UPDATE_FEATURES,
           ApiKeys.ELECT_LEADERS,
@@ -98,6 +97,8 @@ public final class AdminApis {
       FORWARDED.forEach(api -> handlers.put(api, forwarding));
       handlers.put(
           ApiKeys.DELETE_TOPICS, new ForwardedDeletion(cache, node.cluster().get(), access));
+      handlers.put(
+          ApiKeys.CREATE_PARTITIONS, new ForwardedGrowth(cache, node.cluster().get(), access));
     } else {
       handlers.putAll(ofOwnController(node, facts, address, around.clock()));
     }

@@ -1,6 +1,8 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.FeatureSpecs;
+import io.tidelog.config.KeptTopic;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -10,6 +12,7 @@ import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -36,8 +39,11 @@ record CreatePartitionsHandler(MetadataCache cache, TopicWriter writer, AccessCo
     unique.duplicates().forEach(name -> rejected.add(result(name, CreateTopicsHandler.DUPLICATE)));
     for (CreatePartitionsTopic topic : unique.parts().values()) {
       String name = topic.name();
+      Optional<KeptTopic> kept = FeatureSpecs.keptTopic(name, cache.settings());
       if (!access.allows(request, Permission.ALTER_TOPIC, name)) {
         rejected.add(result(name, new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED, null)));
+      } else if (kept.isPresent()) {
+        rejected.add(result(name, kept.get().ofMorePartitions()));
       } else if (Topic.isInternal(name)) {
         String reason =
             " is an internal topic. Its partition count cannot change, because it determines which partition holds each key.";

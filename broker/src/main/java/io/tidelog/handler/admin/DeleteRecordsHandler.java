@@ -1,6 +1,7 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.handler.admin.DelayedDeleteRecords.Pending;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.LogErrors;
@@ -151,7 +152,10 @@ final class DeleteRecordsHandler implements RequestHandler {
     }
     LogSettings settings = found.partition().settings();
     boolean compactsOnly = settings.compacts() && !settings.deletes();
-    return compactsOnly || ConfigLookup.listsRemoteSegments(cache.image(), found.topic().name())
+    String name = found.topic().name();
+    return compactsOnly
+            || FeatureSpecs.keptTopic(name, cache.settings()).isPresent()
+            || ConfigLookup.listsRemoteSegments(cache.image(), name)
         ? Errors.POLICY_VIOLATION
         : Errors.NONE;
   }

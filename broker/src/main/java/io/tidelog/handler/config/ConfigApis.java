@@ -43,7 +43,7 @@ public final class ConfigApis {
     if (node.cluster().isPresent()) {
       RequestHandler alter =
           new AlterConfigsHandler(
-              cache, new ForwardedConfigs(node.cluster().get()), groups, node.access());
+              cache, new ForwardedConfigs(node.cluster().get(), cache), groups, node.access());
       configs = offLoop(new GiveUpHandler(node, alter), background);
       quotas = new ForwardingHandler(node.cluster().get());
       credentials = quotas;

@@ -1,8 +1,10 @@
 package io.tidelog.handler.config;
 
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.controller.Outcome;
 import io.tidelog.protocol.Request;
+import io.tidelog.replica.MetadataCache;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,12 +21,13 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
 /**
  * Passes config edits to the active controller. A controller does not know what a broker can use,
- * so this broker first validates all edits but those of topics.
+ * so this broker first validates all edits but those of ordinary topics.
  */
-record ForwardedConfigs(ClusterControl cluster) implements ConfigWriter {
+record ForwardedConfigs(ClusterControl cluster, MetadataCache cache) implements ConfigWriter {
   @Override
   public void validate(ConfigResource resource, ConfigChange change) {
-    if (resource.type() != ConfigResource.Type.TOPIC) {
+    if (resource.type() != ConfigResource.Type.TOPIC
+        || FeatureSpecs.keptTopic(resource.name(), cache.settings()).isPresent()) {
       Outcome<Void> outcome = cluster.validateConfigs(Map.of(resource, change)).get(resource);
       if (outcome.isRejected()) {
         throw outcome.error();

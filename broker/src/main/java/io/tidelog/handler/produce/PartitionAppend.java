@@ -2,6 +2,7 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.feature.SchemaIds;
 import io.tidelog.handler.common.BatchErrors;
 import io.tidelog.handler.common.LogErrors;
@@ -209,7 +210,10 @@ final class PartitionAppend implements Pipeline {
     offer.setAwaited(promise != Promise.NOTHING);
     offer.setPipeline(this);
     LogSettings.SchemaValidation parts = partition().settings().schemaValidation();
-    if (parts != LogSettings.SchemaValidation.NONE) {
+    if (found.topic().name().equals(RegistrySpec.TOPIC)
+        && features.find(SchemaIds.class).orElse(null) instanceof SchemaIds registry) {
+      offer.setRule(registry.ruleForOwnTopic());
+    } else if (parts != LogSettings.SchemaValidation.NONE) {
       offer.setRule(
           features
               .find(SchemaIds.class)

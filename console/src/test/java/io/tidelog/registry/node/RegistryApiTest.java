@@ -494,13 +494,17 @@ class RegistryApiTest {
   @Test
   void health_names_another_writer_an_unsupported_config_and_a_record_that_cannot_be_parsed(
       @TempDir Path data) throws Exception {
+    try (TestConsole without = TestConsole.start(data, Map.of("log.cleanup.policy", "compact"))) {
+      without.producer().send(new ProducerRecord<>("_schemas", "no key", "no value")).get();
+    }
     try (TestConsole open =
-        TestConsole.start(data, Map.of(RegistrySettings.ADDRESS, "127.0.0.1:0"))) {
+        TestConsole.start(
+            data,
+            Map.of(RegistrySettings.ADDRESS, "127.0.0.1:0", "log.cleanup.policy", "compact"))) {
       ApiClient client = new ApiClient(open.registryUrl());
       client.send("POST", "/subjects/s/versions", fixed("A"));
       assertThat(open.get("/metrics").text()).contains("\ntidelog_registry_schemas 1");
 
-      open.producer().send(new ProducerRecord<>("_schemas", "no key", "no value")).get();
       open.producer()
           .send(
               new ProducerRecord<>(

@@ -2,6 +2,7 @@ package io.tidelog.registry.node;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.coordinator.group.Groups;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.feature.RegistrySpec;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -193,6 +195,21 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   @Override
   public RecordRule ruleFor(String topic, LogSettings.SchemaValidation parts) {
     return new SchemaRule(store, topic, parts);
+  }
+
+  /** Records of any registry pass, so that a copy of the topic and a repair work. */
+  @Override
+  public RecordRule ruleForOwnTopic() {
+    return (record, mayWait) -> {
+      if (!mayWait) {
+        throw new WouldBlockException(); // A value can have megabytes of JSON.
+      }
+      return Subjects.canRead(
+              record.hasKey() ? Utils.toArray(record.key()) : null,
+              record.hasValue() ? Utils.toArray(record.value()) : null)
+          ? null
+          : "_schemas belongs to the schema registry, and this is not a registry record. Register a schema with `tidelog schemas register`";
+    };
   }
 
   @Override

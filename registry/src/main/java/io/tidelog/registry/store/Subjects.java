@@ -94,7 +94,7 @@ public final class Subjects {
     skipTo(entry.offset());
     String spelling = entry.key() == null ? "" : new String(entry.key(), StandardCharsets.UTF_8);
     Key key = Key.of(Nodes.parse(entry.key()));
-    JsonNode value = entry.value() == null ? null : Nodes.parse(entry.value());
+    JsonNode value = valueOf(entry.value());
     unreadable.remove(spelling);
     if (key.type().equals(Key.MARK.type())) {
       if (value != null && value.has("maxId") && entry.writer() != null) {
@@ -103,16 +103,48 @@ public final class Subjects {
         markWriter = entry.writer();
         acceptedTo = isOwn ? value.path("since").asLong() : acceptedTo;
       }
-    } else if (key.type().isEmpty() || !apply(key, value, entry.writer() != null)) {
+    } else if (!isValid(key, value)) {
       skip(entry, key, spelling);
-    } else if (!isOwn && !spelling.equals(key.text()) && value != null) {
-      spellings.computeIfAbsent(key, first -> ConcurrentHashMap.newKeySet()).add(spelling);
-    } else if (value == null && spellings.containsKey(key)) {
-      spellings.get(key).remove(spelling);
+    } else {
+      apply(key, value, entry.writer() != null);
+      if (!isOwn && !spelling.equals(key.text()) && value != null) {
+        spellings.computeIfAbsent(key, first -> ConcurrentHashMap.newKeySet()).add(spelling);
+      } else if (value == null && spellings.containsKey(key)) {
+        spellings.get(key).remove(spelling);
+      }
     }
-    lastForeignOffset = isOwn ? lastForeignOffset : entry.offset();
+    // No registry writes a tombstone for such a key, and it changes no schema.
+    boolean isCleanup = key.type().isEmpty() && entry.value() == null;
+    lastForeignOffset = isOwn || isCleanup ? lastForeignOffset : entry.offset();
     lastLeaderEpoch = entry.leaderEpoch();
     next = entry.offset() + 1;
+  }
+
+  /** Whether a registry would apply this record without a warning. Either part may be null. */
+  public static boolean canRead(byte[] key, byte[] value) {
+    return value == null || isValid(Key.of(Nodes.parse(key)), valueOf(value));
+  }
+
+  /** Null for a deletion, which Karapace writes as an empty value. */
+  private static JsonNode valueOf(byte[] value) {
+    return value == null || value.length == 0 ? null : Nodes.parse(value);
+  }
+
+  /** Other key types and named contexts are not checked, because their values are not used. */
+  private static boolean isValid(Key key, JsonNode value) {
+    if (value == null || key.subject().startsWith(":.")) {
+      return !key.type().isEmpty();
+    }
+    return switch (key.type()) {
+      case Key.SCHEMA ->
+          value.path("schema").isTextual()
+              && value.path("id").isInt()
+              && key.version() > 0
+              && !key.subject().isEmpty();
+      case Key.DELETE_SUBJECT -> value.path("version").isInt();
+      case Key.CONFIG, Key.MODE -> value.isObject();
+      default -> !key.type().isEmpty();
+    };
   }
 
   void skipTo(long offset) {
@@ -137,8 +169,8 @@ public final class Subjects {
     }
   }
 
-  /** Returns false if the value is invalid. Other key types are left alone. */
-  private boolean apply(Key key, JsonNode value, boolean isByTidelog) {
+  /** Other key types are left alone. */
+  private void apply(Key key, JsonNode value, boolean isByTidelog) {
     if (key.subject().startsWith(":.")) {
       if (!key.type().equals(Key.DELETE_SUBJECT)) {
         Integer old =
@@ -149,23 +181,11 @@ public final class Subjects {
         countInContext(key, old, -1);
         weigh(key, old != null, value != null);
       }
-      return true;
+      return;
     }
     switch (key.type()) {
-      case Key.SCHEMA -> {
-        if (value != null
-            && !(value.path("schema").isTextual()
-                && value.path("id").isInt()
-                && key.version() > 0
-                && !key.subject().isEmpty())) {
-          return false;
-        }
-        replace(key, value == null ? null : versionOf(key, value, isByTidelog));
-      }
+      case Key.SCHEMA -> replace(key, value == null ? null : versionOf(key, value, isByTidelog));
       case Key.DELETE_SUBJECT -> {
-        if (value != null && !value.path("version").isInt()) {
-          return false;
-        }
         for (Version version :
             versionsOf(key.subject())
                 .headMap(value == null ? 0 : value.get("version").intValue(), true)
@@ -174,16 +194,12 @@ public final class Subjects {
         }
       }
       case Key.CONFIG, Key.MODE -> {
-        if (value != null && !value.isObject()) {
-          return false;
-        }
         JsonNode old = value == null ? settings.remove(key) : settings.put(key, value);
         weight += Metadata.weightIn(value) - Metadata.weightIn(old);
         weigh(key, old != null, value != null);
       }
       default -> {}
     }
-    return true;
   }
 
   private void weigh(Key key, boolean wasStored, boolean isStored) {

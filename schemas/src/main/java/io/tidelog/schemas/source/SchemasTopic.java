@@ -174,6 +174,11 @@ public final class SchemasTopic {
     return Optional.empty();
   }
 
+  /** Karapace writes an empty value instead of a tombstone. */
+  private static boolean isDeletion(byte[] value) {
+    return value == null || value.length == 0;
+  }
+
   /** Ignores what it does not understand, such as the records of a subject's configuration. */
   private boolean add(long offset, byte[] keyBytes, byte[] valueBytes) {
     if (entries >= MAX_ENTRIES) {
@@ -199,7 +204,7 @@ public final class SchemasTopic {
         Registered schema = Registered.of(value, 0).orElseThrow();
         fingerprints.put(place, new Fingerprint(schema.id(), schema.essence().hashCode(), offset));
       }
-    } else if (type.equals("SCHEMA") && valueBytes == null && subjects.containsKey(subject)) {
+    } else if (type.equals("SCHEMA") && isDeletion(valueBytes) && subjects.containsKey(subject)) {
       fingerprints.remove(place);
       subjects.get(subject).computeIfPresent(key.path("version").asInt(), SchemasTopic::deleted);
     } else if (type.equals("DELETE_SUBJECT") && subjects.containsKey(subject)) {
