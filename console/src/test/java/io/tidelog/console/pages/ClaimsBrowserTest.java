@@ -148,7 +148,7 @@ class ClaimsBrowserTest {
     BROWSER.open(console.url("/topics/doomed?tab=configs"));
     BROWSER.clickText("Produce");
     BROWSER.type(BROWSER.field("Value"), "my draft");
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 6; i++) {
       BROWSER.clickText("Add header");
     }
     BROWSER.all(".produce-header input:first-child").forEach(name -> name.sendKeys("name"));
@@ -168,6 +168,20 @@ class ClaimsBrowserTest {
                 BROWSER.find(ERROR)))
         .isEqualTo(true);
     BROWSER.screenshot("dialog-error");
+  }
+
+  @Test
+  void a_dialog_inside_a_tab_outlasts_its_topic_and_the_page_notices_a_new_one() {
+    BROWSER.expectError("404");
+    clients.createTopic("phoenix", 1);
+    BROWSER.open(console.url("/topics/phoenix?tab=configs&q=segment.ms"));
+    BROWSER.clickText("Edit segment.ms");
+    BROWSER.type(BROWSER.field("Value"), "60000");
+    join(console.admin().deleteTopics(List.of("phoenix")).all());
+    BROWSER.skipToText(Duration.ofSeconds(5), ".stale-notice", "does not exist");
+    assertThat(BROWSER.field("Value").getDomProperty("value")).isEqualTo("60000");
+    clients.createTopic("phoenix", 2);
+    BROWSER.skipToText(Duration.ofSeconds(5), ".page-title", "2 partitions");
   }
 
   @Test

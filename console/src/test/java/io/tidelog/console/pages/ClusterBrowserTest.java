@@ -163,7 +163,11 @@ class ClusterBrowserTest {
     BROWSER.awaitText(".usage", "Partitions\n5 of 6");
     BROWSER.awaitText("main", "5 of tidelog.max.partitions (6)");
     assertThat(BROWSER.text("main")).doesNotContain("Memory for");
+    BROWSER.clickText("Cluster");
+    BROWSER.find("[aria-label=Nodes]");
+    BROWSER.awaitText(FINDINGS, "5 of tidelog.max.partitions (6)");
     setPartitionLimit(-1);
+    BROWSER.clickText("Overview");
     BROWSER.awaitText(BADGE, "Healthy");
     BROWSER.screenshot("three-overview");
 
@@ -389,6 +393,8 @@ class ClusterBrowserTest {
     BROWSER.open(one.url("/topics/payments"));
     BROWSER.awaitText("main", "Node 2");
     BROWSER.awaitText("main", "shown as they last were");
+    BROWSER.awaitText("main", "This view is incomplete");
+    assertThat(BROWSER.text("main")).containsOnlyOnce("This view is incomplete");
     BROWSER.screenshot("no-quorum-records");
     BROWSER.clickText("Users");
     BROWSER.awaitText("There are no SCRAM users");

@@ -105,8 +105,12 @@ export function useApi(address, { everyMs = 0, keep = false } = {}) {
   return { data: error ? undefined : last, last, error, loading: Boolean(address) && !isCurrent, reload }
 }
 
-/** After a 4xx the old data is gone or forbidden, and asking again would not help. @param {ApiError} error */
-const isFinal = (error) => error.status >= 400 && error.status < 500
+/**
+ * After most 4xx the old data is forbidden, and asking again would not help. What was deleted stays as stale data,
+ * with the dialogs that are open in it, and may be created again.
+ * @param {ApiError} error
+ */
+const isFinal = ({ status }) => status >= 400 && status < 500 && status !== 404
 
 /**
  * Tracks an action that the user starts. `run` never throws, and does nothing while one is running.
