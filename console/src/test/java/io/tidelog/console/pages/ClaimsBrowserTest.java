@@ -15,6 +15,7 @@ import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,6 +143,7 @@ class ClaimsBrowserTest {
   }
 
   @Test
+  @Tag("long")
   void a_dialog_outlasts_its_topic_and_shows_why_it_fails_in_view() {
     BROWSER.expectError("404");
     clients.createTopic("doomed", 1);
@@ -200,6 +202,7 @@ class ClaimsBrowserTest {
   }
 
   @Test
+  @Tag("long")
   void a_playground_with_20_kb_survives_a_reload() {
     String value = "x".repeat(20_000);
     BROWSER.open(console.url("/playground"));
@@ -215,6 +218,7 @@ class ClaimsBrowserTest {
   }
 
   @Test
+  @Tag("long")
   void a_form_converts_a_unit_and_shows_neither_error_codes_nor_json_fields() {
     BROWSER.expectError("409");
     BROWSER.expectError("400");
