@@ -158,7 +158,7 @@ public final class BrokerConfigDef {
     if (setting == null) {
       return value.isEmpty();
     }
-    return (setting.effect() != Effect.NONE && setting.effect() != Effect.CLUSTER)
+    return (setting.effect() != Effect.NONE && !setting.effect().needsCluster())
         || value.equalsIgnoreCase(setting.defaultValue());
   }
 
@@ -222,6 +222,10 @@ public final class BrokerConfigDef {
         Integer.MIN_VALUE,
         MAX_INT,
         "Threads that move logs between data directories; one for each directory if it is not set. A value below 3 counts as 3.");
+    throttle(
+        "replica.alter.log.dirs.io.max.bytes.per.second",
+        Effect.DYNAMIC,
+        "The limit for all [moves between data directories](../operate/disks.md#move-a-partition-to-another-directory) together.");
     number(
         "log.retention.check.interval.ms",
         LONG,
@@ -792,17 +796,17 @@ public final class BrokerConfigDef {
         "compression.gzip.level",
         "compression.gzip.level",
         INT,
-        "The level, 1 to 9 or -1, if the broker recompresses a batch with gzip.");
+        "The level if the broker recompresses a batch with gzip.");
     topic(
         "compression.lz4.level",
         "compression.lz4.level",
         INT,
-        "The level, 1 to 17, if the broker recompresses a batch with lz4.");
+        "The level if the broker recompresses a batch with lz4.");
     topic(
         "compression.zstd.level",
         "compression.zstd.level",
         INT,
-        "The level, -131072 to 22, if the broker recompresses a batch with zstd.");
+        "The level if the broker recompresses a batch with zstd.");
     topic(
         "log.message.timestamp.type",
         "message.timestamp.type",
@@ -1315,7 +1319,7 @@ public final class BrokerConfigDef {
         "controller.quorum.auto.join.enable",
         BOOLEAN,
         "false",
-        "Whether this controller adds itself to a dynamic quorum at startup. The default is true in a cluster.");
+        "Whether this controller adds itself to a dynamic quorum at startup.");
     define(
         "tidelog.create.topics",
         STRING,
@@ -1347,28 +1351,28 @@ public final class BrokerConfigDef {
         "1",
         1,
         MAX_INT,
-        "Replicas of a new topic, unless the request gives a number. In a cluster the default is 3, or the number of brokers if that is lower.");
+        "Replicas of a new topic, unless the request gives a number. A cluster with fewer brokers than the default uses one replica on each.");
     number(
         "offsets.topic.replication.factor",
         SHORT,
         "1",
         1,
         Short.MAX_VALUE,
-        "Replicas of `__consumer_offsets`. The default is 3 in a cluster.");
+        "Replicas of `__consumer_offsets`.");
     number(
         "transaction.state.log.replication.factor",
         SHORT,
         "1",
         1,
         Short.MAX_VALUE,
-        "Replicas of `__transaction_state`. The default is 3 in a cluster.");
+        "Replicas of `__transaction_state`.");
     number(
         "transaction.state.log.min.isr",
         INT,
         "1",
         1,
         MAX_INT,
-        "`min.insync.replicas` of `__transaction_state`. The default is 2 in a cluster.");
+        "`min.insync.replicas` of `__transaction_state`.");
     add(
         new Setting(
             section,
@@ -1376,7 +1380,7 @@ public final class BrokerConfigDef {
             INT,
             "1",
             new Range(1, MAX_INT, false),
-            Effect.STATIC,
+            Effect.DYNAMIC,
             "min.insync.replicas",
             1,
             "The fewest in-sync replicas with which a produce with `acks=all` is accepted. With `tidelog.durability=fsync`, the default, `acks=1` also waits for the commit and can get NOT_ENOUGH_REPLICAS. With `page-cache` it waits only for the leader."));
@@ -1391,14 +1395,14 @@ public final class BrokerConfigDef {
         "1",
         replicas,
         Effect.CLUSTER,
-        "Replicas of `__share_group_state`. In a cluster the default is `offsets.topic.replication.factor`.");
+        "Replicas of `__share_group_state`. The default follows `offsets.topic.replication.factor`.");
     add(
         SHARE_STATE_MIN_ISR,
         SHORT,
         "1",
         replicas,
         Effect.CLUSTER,
-        "`min.insync.replicas` of `__share_group_state`. In a cluster the default is `transaction.state.log.min.isr`.");
+        "`min.insync.replicas` of `__share_group_state`. The default follows `transaction.state.log.min.isr`.");
     inCluster("broker.rack", STRING, null, "The rack of this broker.");
     inCluster(
         "metadata.log.dir",
@@ -1430,7 +1434,7 @@ public final class BrokerConfigDef {
         INT,
         "2000",
         1,
-        "The time between the heartbeats of a broker. The default in a cluster is 500.");
+        "The time between the heartbeats of a broker.");
     inCluster(
         "broker.session.timeout.ms",
         INT,
@@ -1473,6 +1477,18 @@ public final class BrokerConfigDef {
         0,
         "A voter starts an election after this time without a response from the leader.");
     inCluster(
+        "controller.quorum.fetch.max.bytes",
+        INT,
+        "1048576",
+        1,
+        "The most bytes in one fetch of the metadata log.");
+    inCluster(
+        "controller.quorum.fetch.snapshot.max.bytes",
+        INT,
+        "1048576",
+        1,
+        "The most bytes in one fetch of a metadata snapshot.");
+    inCluster(
         "controller.quorum.request.timeout.ms",
         INT,
         "2000",
@@ -1495,7 +1511,7 @@ public final class BrokerConfigDef {
         INT,
         "500",
         0,
-        "The time between the empty records that the active controller writes; 0 turns them off. The default in a cluster is 5000.");
+        "The time between the empty records that the active controller writes; 0 turns them off.");
     inCluster(
         "auto.leader.rebalance.enable",
         BOOLEAN,
@@ -1546,7 +1562,7 @@ public final class BrokerConfigDef {
         INT,
         "65536",
         -1,
-        "The receive buffer of a follower's connection; -1, the default in a cluster, leaves it to the operating system.");
+        "The receive buffer of a follower's connection. -1 leaves it to the operating system.");
     inCluster(
         "replica.high.watermark.checkpoint.interval.ms",
         LONG,
@@ -1558,7 +1574,21 @@ public final class BrokerConfigDef {
         STRING,
         null,
         "Chooses the replica that a consumer reads. With `org.apache.kafka.common.replica.RackAwareReplicaSelector` it is one in the consumer's `client.rack`.");
-    inCluster("num.replica.fetchers", INT, "1", 1, "Fetcher threads for each leader.");
+    add(
+        "num.replica.fetchers",
+        INT,
+        "1",
+        new Range(1, MAX_INT, false),
+        Effect.CLUSTER_DYNAMIC,
+        "Fetcher threads for each leader.");
+    throttle(
+        "leader.replication.throttled.rate",
+        Effect.CLUSTER_DYNAMIC,
+        "The bytes per second that the broker sends for the replicas in a topic's `leader.replication.throttled.replicas`.");
+    throttle(
+        "follower.replication.throttled.rate",
+        Effect.CLUSTER_DYNAMIC,
+        "The bytes per second that the broker fetches for the replicas in a topic's `follower.replication.throttled.replicas`.");
     add(
         new Setting(
             section,
@@ -1566,7 +1596,7 @@ public final class BrokerConfigDef {
             BOOLEAN,
             "false",
             null,
-            Effect.CLUSTER,
+            Effect.CLUSTER_DYNAMIC,
             "unclean.leader.election.enable",
             1,
             "Whether a replica outside the ISR may become leader, which loses records."));
@@ -1631,6 +1661,10 @@ public final class BrokerConfigDef {
   private void threads(String name, int defaultValue, String doc) {
     Range range = new Range(1, MAX_INT, false);
     add(name, INT, Integer.toString(defaultValue), range, Effect.DYNAMIC, doc);
+  }
+
+  private void throttle(String name, Effect effect, String doc) {
+    add(name, LONG, Long.toString(MAX_LONG), null, effect, doc);
   }
 
   private void connectionLimit(String name, String doc) {

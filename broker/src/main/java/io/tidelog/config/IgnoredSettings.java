@@ -61,7 +61,7 @@ public final class IgnoredSettings {
     if (isKafkas(name) && name.matches("(listener\\.name\\..*\\.)?(ssl|sasl)\\..*")) {
       return place + "Setting " + shown + " has no effect. No listener with TLS or SASL uses it.";
     }
-    if (setting != null && setting.effect() == Setting.Effect.CLUSTER) {
+    if (setting != null && setting.effect().needsCluster()) {
       return place + "Setting " + shown + " has no effect. Only a node of a cluster uses it.";
     }
     if (setting != null) {

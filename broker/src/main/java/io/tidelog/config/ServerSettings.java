@@ -38,7 +38,7 @@ public record ServerSettings(Map<String, String> explicit) {
   private static boolean takesEffect(String name, String value) {
     Optional<Setting> dynamic =
         BrokerConfigDef.find(ThreadCounts.withoutListener(name))
-            .filter(setting -> setting.effect() == Setting.Effect.DYNAMIC);
+            .filter(setting -> setting.effect().isDynamic());
     try {
       dynamic.ifPresent(setting -> setting.validate(value.trim()));
       return dynamic.isPresent();

@@ -51,8 +51,18 @@ public record Setting(
     DYNAMIC,
     /** At startup, on a node of a cluster. A single node ignores it. */
     CLUSTER,
+    /** As {@link #DYNAMIC}, on a node of a cluster. A single node ignores it. */
+    CLUSTER_DYNAMIC,
     /** Never: the broker always behaves as the default says. */
-    NONE
+    NONE;
+
+    public boolean isDynamic() {
+      return this == DYNAMIC || this == CLUSTER_DYNAMIC;
+    }
+
+    public boolean needsCluster() {
+      return this == CLUSTER || this == CLUSTER_DYNAMIC;
+    }
   }
 
   /**

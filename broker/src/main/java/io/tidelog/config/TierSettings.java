@@ -217,10 +217,12 @@ public final class TierSettings {
         new Range(1, Long.MAX_VALUE, false),
         Effect.DYNAMIC,
         "How long ListOffsets may search remote segments, unless the request has its own timeout.");
-    rows.text(
+    rows.add(
         "follower.fetch.last.tiered.offset.enable",
         BOOLEAN,
         "false",
+        null,
+        Effect.DYNAMIC,
         "Whether an empty follower starts at the first offset that is not uploaded, instead of the leader's local start offset.");
     threads(EXPIRATION_THREADS, "Threads for deletions.");
   }

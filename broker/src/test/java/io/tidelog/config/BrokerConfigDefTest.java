@@ -8,16 +8,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
-import org.apache.kafka.server.config.AbstractKafkaConfig;
+import org.apache.kafka.raft.MetadataLogConfig;
+import org.apache.kafka.raft.QuorumConfig;
 import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.junit.jupiter.api.Test;
 
 /** The table does not use Kafka's definitions, so this test keeps the two in step. */
 class BrokerConfigDefTest {
-  private static final Map<String, ConfigKey> KAFKA = AbstractKafkaConfig.CONFIG_DEF.configKeys();
+  private static final Map<String, ConfigKey> KAFKA = ServerConfigs.keys();
 
   private static List<Setting> kafkaSettings() {
     return BrokerConfigDef.all().stream()
@@ -89,7 +91,7 @@ class BrokerConfigDefTest {
   @Test
   void clients_may_alter_every_dynamic_setting() {
     assertThat(BrokerConfigDef.all())
-        .filteredOn(setting -> setting.effect() == Setting.Effect.DYNAMIC)
+        .filteredOn(setting -> setting.effect().isDynamic())
         .extracting(Setting::name)
         .allMatch(ServerConfigs::isAlterable);
   }
@@ -99,6 +101,15 @@ class BrokerConfigDefTest {
     assertThat(GroupCoordinatorConfig.CONFIG_DEF.names())
         .filteredOn(name -> BrokerConfigDef.find(name).isEmpty())
         .allMatch(name -> name.matches("group\\.streams\\.topology\\..*"));
+  }
+
+  @Test
+  void every_public_setting_that_kafkas_raft_client_gets_is_in_the_table() {
+    for (ConfigDef definition : List.of(QuorumConfig.CONFIG_DEF, MetadataLogConfig.CONFIG_DEF)) {
+      assertThat(definition.names())
+          .filteredOn(name -> BrokerConfigDef.find(name).isEmpty())
+          .allMatch(name -> name.startsWith("internal."));
+    }
   }
 
   @Test

@@ -13,10 +13,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -53,8 +58,9 @@ class ConfigurationDocTest {
     for (String name : TopicConfigs.keys().keySet()) {
       if (name.equals("min.insync.replicas")) {
         assertThat(page).containsPattern("higher `min.insync.replicas`.*no effect");
-      } else if (name.equals("unclean.leader.election.enable")) {
+      } else if (name.matches("unclean.leader.election.enable|.*\\.throttled\\.replicas")) {
         assertThat(page.substring(page.indexOf("### Only in a cluster"))).contains(code(name));
+        assertThat(withoutEffect).doesNotContain(code(name));
       } else if (LogSettings.NAMES.containsKey(name)
           || name.matches("(remote|local|errors|internal)\\..*")) {
         assertThat(BrokerConfigDef.isTopicConfigHonored(name, "2")).as(name).isTrue();
@@ -74,35 +80,44 @@ class ConfigurationDocTest {
     for (Section section : Section.values()) {
       page = page.replace("{" + section + "}\n", table(section));
     }
-    return page.replace("{TOPIC_CONFIGS}\n", topicConfigs());
+    return page.replace("{TOPIC_CONFIGS}\n", topicConfigs())
+        .replace("{ONLY_STORED}", list(onlyStored()))
+        .replace("{NOT_IMPLEMENTED}", list(notImplemented()));
+  }
+
+  /** Clients may alter these, as in Kafka, but the broker reads them only from its settings. */
+  private static Stream<String> onlyStored() {
+    return BrokerConfigDef.all().stream()
+        .filter(setting -> setting.effect() == Effect.STATIC)
+        .filter(setting -> setting.section() != Section.AUTHENTICATION)
+        .map(Setting::name)
+        .filter(ServerConfigs::isAlterable);
+  }
+
+  /** The page has other rules for the settings of security, and for Kafka's internal ones. */
+  private static Stream<String> notImplemented() {
+    return IgnoredSettings.KAFKA_NAMES.stream()
+        .filter(name -> BrokerConfigDef.find(name).isEmpty())
+        .filter(name -> !BrokerSecurityConfigs.CONFIG_DEF.names().contains(name))
+        .filter(name -> !name.matches("(ssl|sasl|internal)\\..*|client.quota.callback.class"));
+  }
+
+  private static String list(Stream<String> names) {
+    return names.sorted().map(ConfigurationDocTest::code).collect(Collectors.joining(", "));
   }
 
   private static String table(Section section) {
     List<Setting> settings =
         BrokerConfigDef.all().stream().filter(setting -> setting.section() == section).toList();
     StringBuilder table = new StringBuilder();
-    switch (section) {
-      case WITHOUT_EFFECT -> {
-        table.append(header("Broker setting", "Topic config", "Why it has no effect"));
-        settings.forEach(s -> table.append(row(code(s.name()), code(s.topicConfig()), s.doc())));
-      }
-      case TOPIC_DEFAULTS -> {
-        table.append(header("Setting", "Type", "Default", "Dynamic", "Default of"));
-        settings.forEach(s ->
-            table.append(
-                row(
-                    code(s.name()),
-                    type(s.type()),
-                    defaultOf(s),
-                    dynamic(s),
-                    code(s.topicConfig()))));
-      }
-      default -> {
-        table.append(header("Setting", "Type", "Default", "Dynamic", "Description"));
-        settings.forEach(s ->
-            table.append(
-                row(code(s.name()), type(s.type()) + range(s), defaultOf(s), dynamic(s), s.doc())));
-      }
+    if (section == Section.WITHOUT_EFFECT) {
+      table.append(header("Broker setting", "Topic config", "Why it has no effect"));
+      settings.forEach(s -> table.append(row(code(s.name()), code(s.topicConfig()), s.doc())));
+    } else {
+      table.append(header("Setting", "Type", "Default", "Dynamic", "Description"));
+      settings.forEach(s ->
+          table.append(
+              row(code(s.name()), type(s.type()) + range(s), defaultOf(s), dynamic(s), s.doc())));
     }
     return table.toString();
   }
@@ -111,10 +126,13 @@ class ConfigurationDocTest {
     StringBuilder table = new StringBuilder(header("Config", "Values", "Default", "Description"));
     for (ConfigKey key : new TreeMap<>(TopicConfigs.keys()).values()) {
       if (LogSettings.NAMES.containsKey(key.name)) {
-        Setting setting =
-            BrokerConfigDef.find(BrokerConfigDef.synonymsOf(key.name).get(0)).orElseThrow();
-        table.append(
-            row(code(key.name), values(key), value(TopicConfigs.defaultOf(key)), setting.doc()));
+        List<String> synonyms = BrokerConfigDef.synonymsOf(key.name);
+        String doc =
+            "%s Broker setting: %s."
+                .formatted(
+                    BrokerConfigDef.find(synonyms.getFirst()).orElseThrow().doc(),
+                    String.join(", ", synonyms.stream().map(ConfigurationDocTest::code).toList()));
+        table.append(row(code(key.name), values(key), value(TopicConfigs.defaultOf(key)), doc));
       }
     }
     return table.toString();
@@ -133,7 +151,7 @@ class ConfigurationDocTest {
 
   private static String range(Setting setting) {
     Setting.Range range = setting.range();
-    if (range == null) {
+    if (range == null || range.min() == Integer.MIN_VALUE) {
       return "";
     }
     boolean isOpen = range.max() == Long.MAX_VALUE || range.max() == Integer.MAX_VALUE;
@@ -143,19 +161,21 @@ class ConfigurationDocTest {
         + (isOpen ? " or more" : " to " + range.max());
   }
 
+  /** The defaults of the nodes that use the setting, and Kafka's if it differs. */
   private static String defaultOf(Setting setting) {
+    String inCluster =
+        BrokerConfigDef.defaultOf(setting.name(), Map.of("tidelog.cluster.enable", "true"));
+    String first = setting.effect().needsCluster() ? inCluster : setting.defaultValue();
     String ours =
         setting.name().equals("num.network.threads")
             ? "half of the processors, 1 to 16"
-            : value(setting.defaultValue());
+            : value(first)
+                + (Objects.equals(first, inCluster) ? "" : "; in a cluster " + value(inCluster));
     ConfigKey key = ServerConfigs.keys().get(setting.name());
     String kafkas = key == null ? null : TopicConfigs.defaultOf(key);
-    boolean differs =
-        setting.name().equals("num.network.threads")
-            || !Objects.equals(kafkas, setting.defaultValue());
-    return kafkas != null && differs
-        ? ours + " (Kafka: " + value(kafkas).replace(",", ", ") + ")"
-        : ours;
+    return kafkas == null || value(kafkas).equals(ours)
+        ? ours
+        : ours + " (Kafka: " + value(kafkas).replace(",", ", ") + ")";
   }
 
   private static String value(String value) {
@@ -170,9 +190,10 @@ class ConfigurationDocTest {
   }
 
   private static String dynamic(Setting setting) {
-    // Its effect says only that it needs a cluster.
-    boolean isDynamicInCluster = setting.name().equals("num.replica.fetchers");
-    return setting.effect() == Effect.DYNAMIC || isDynamicInCluster ? "yes" : "no";
+    if (SslConfigs.RECONFIGURABLE_CONFIGS.contains(setting.name())) {
+      return "per listener";
+    }
+    return setting.effect().isDynamic() ? "yes" : "no";
   }
 
   private static String type(ConfigDef.Type type) {

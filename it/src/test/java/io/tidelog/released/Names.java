@@ -31,10 +31,10 @@ final class Names {
         continue;
       }
       lines.add("setting " + setting.name());
-      if (setting.effect() != Setting.Effect.CLUSTER) {
+      if (!setting.effect().needsCluster()) {
         lines.add("setting " + setting.name() + " works on a single node");
       }
-      if (setting.effect() == Setting.Effect.DYNAMIC) {
+      if (setting.effect().isDynamic()) {
         lines.add("setting " + setting.name() + " can be altered");
       }
       if (setting.topicConfig() != null) {

@@ -149,7 +149,7 @@ public final class NodeSettings {
     for (Map.Entry<String, String> entry : values.entrySet()) {
       String row = loopOverrides.contains(entry.getKey()) ? ThreadCounts.NETWORK : entry.getKey();
       Setting setting = BrokerConfigDef.find(row).orElse(null);
-      boolean needsCluster = setting != null && setting.effect() == Setting.Effect.CLUSTER;
+      boolean needsCluster = setting != null && setting.effect().needsCluster();
       try {
         if (setting != null && (isCluster || !needsCluster)) {
           setting.validate(entry.getValue());
