@@ -66,6 +66,17 @@ class LogGuideIT {
           .contains("These logs now end earlier: orders-0 at offset 100000");
       assertThat(guide.run("tidelog consume orders --from 4711 --count 1"))
           .isEqualTo("order-%094d\n".formatted(4711));
+
+      assertThat(guide.follow(PAGE, "10. The files of a partition"))
+          .contains("lastSequence=", "startOffset=0");
+      guide.follow(PAGE, "11. The files of a data directory");
+      String page = Files.readString(Path.of("../docs", PAGE));
+      assertThat(guide.run("ls -A data data/*-0").lines())
+          .filteredOn(name -> !name.matches("|.*:|[a-z]+-0"))
+          .contains("meta.properties", "partition.metadata")
+          .allSatisfy(name ->
+              assertThat(page)
+                  .contains("`" + name.replaceFirst("^\\d+(\\.\\w+(?=\\.deleted))?", "") + "`"));
     }
   }
 
