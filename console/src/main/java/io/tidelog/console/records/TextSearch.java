@@ -49,7 +49,7 @@ public final class TextSearch {
       return name -> true;
     }
     TextSearch search = new TextSearch(text, Scope.ALL, false);
-    return name -> search.isIn(ByteBuffer.wrap(name.getBytes(StandardCharsets.UTF_8)));
+    return name -> search.isLiterallyIn(ByteBuffer.wrap(name.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Lower case has two sigmas, and picks one by the position in the word. */
@@ -77,7 +77,12 @@ public final class TextSearch {
     return scope == Scope.ALL || scope == part;
   }
 
+  /** Whether the bytes hold the text as they are stored, or once JSON's escapes are resolved. */
   boolean isIn(ByteBuffer bytes) {
+    return bytes != null && (isLiterallyIn(bytes) || isLiterallyIn(JsonEscapes.resolve(bytes)));
+  }
+
+  private boolean isLiterallyIn(ByteBuffer bytes) {
     if (bytes == null) {
       return false;
     }

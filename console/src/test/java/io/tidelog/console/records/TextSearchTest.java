@@ -19,6 +19,26 @@ class TextSearchTest {
   }
 
   @Test
+  void a_text_is_found_behind_the_escapes_of_json_at_any_position() {
+    for (int at = 0; at <= 2 * Long.BYTES; at++) {
+      ByteBuffer json = UTF_8.encode("\\" + "x".repeat(at) + "K\\u00D6ln\\ud83c\\udf0a");
+      assertThat(search.isIn(json.position(1))).isTrue();
+    }
+    TextSearch exact = new TextSearch("a/\"b\" <c>", TextSearch.Scope.ALL, true);
+    assertThat(exact.isIn(UTF_8.encode("a\\/\\\"b\\\" \\u003cc\\u003e"))).isTrue();
+    assertThat(exact.isIn(UTF_8.encode("a\\/\\\"b\\\" \\u003cC\\u003e"))).isFalse();
+  }
+
+  @Test
+  void what_only_looks_like_an_escape_matches_nothing_and_hides_nothing() {
+    assertThat(search.isIn(UTF_8.encode("k\\\\u00f6ln🌊"))).isFalse();
+    for (String broken : new String[] {"\\", "\\u", "\\u00", "\\uZZZZ", "\\ud83c", "\\é"}) {
+      assertThat(search.isIn(UTF_8.encode("k\\u00f6ln" + broken))).isFalse();
+      assertThat(search.isIn(UTF_8.encode(broken + " k\\u00f6ln🌊" + broken))).isTrue();
+    }
+  }
+
+  @Test
   void bytes_that_are_not_utf_8_hide_no_match() {
     byte[] text = "?KÖLN🌊".getBytes(UTF_8);
     text[0] = (byte) 0xff;
