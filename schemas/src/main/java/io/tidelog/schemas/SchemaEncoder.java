@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 
 /** Encodes with an Avro, Protobuf or JSON schema. */
@@ -39,6 +40,11 @@ public final class SchemaEncoder implements Encoder {
   /** Null if it writes no prefix. */
   public Integer id() {
     return id;
+  }
+
+  /** The Protobuf messages that {@link #of} can choose from; none if one is already chosen. */
+  public List<String> messageNames() {
+    return message == null ? schema.messageNames() : List.of();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.tidelog.http.User;
 import io.tidelog.inspect.InternalRecords;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.TopicPartition;
@@ -19,6 +20,10 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -31,6 +36,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -40,6 +46,13 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  */
 public final class Changes {
   private static final short PRODUCE_VERSION = 12;
+  private static final Set<Errors> MAY_FOLLOW_APPEND =
+      Set.of(
+          Errors.REQUEST_TIMED_OUT,
+          Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+          Errors.NOT_LEADER_OR_FOLLOWER,
+          Errors.KAFKA_STORAGE_ERROR,
+          Errors.UNKNOWN_SERVER_ERROR);
 
   private final BrokerClient client;
   private final Nodes nodes;
@@ -96,6 +109,38 @@ public final class Changes {
             .setTimeoutMs(BrokerClient.TIMEOUT_MS);
     for (var result : client.send(user, request, 5, DeleteTopicsResponseData.class).responses()) {
       BrokerClient.check(result.errorCode(), "The topic was not deleted", result.errorMessage());
+    }
+  }
+
+  /**
+   * Raises log start offsets, one leader after the other. After a failure it is safe to repeat.
+   *
+   * @param offsets the first offset to keep, by partition
+   */
+  public void deleteRecords(String topic, Map<Integer, Long> offsets) {
+    Map<Integer, DeleteRecordsTopic> byLeader = new TreeMap<>();
+    offsets.forEach((index, offset) ->
+        byLeader
+            .computeIfAbsent(
+                nodes.leader(new TopicPartition(topic, index)).orElse(nodes.self()),
+                _ -> new DeleteRecordsTopic().setName(topic))
+            .partitions()
+            .add(new DeleteRecordsPartition().setPartitionIndex(index).setOffset(offset)));
+    for (DeleteRecordsTopic part : byLeader.values()) {
+      var request =
+          new DeleteRecordsRequestData()
+              .setTopics(List.of(part))
+              .setTimeoutMs(BrokerClient.TIMEOUT_MS);
+      var first = new TopicPartition(topic, part.partitions().getFirst().partitionIndex());
+      var response = nodes.change(first, request, 2, DeleteRecordsResponseData.class);
+      for (var result : response.topics().find(topic).partitions()) {
+        BrokerClient.check(
+            result.errorCode(),
+            "The deletion is incomplete in partition " + result.partitionIndex(),
+            result.errorCode() == Errors.POLICY_VIOLATION.code()
+                ? "The topic's cleanup.policy must include delete"
+                : null);
+      }
     }
   }
 
@@ -171,7 +216,11 @@ public final class Changes {
         result.recordErrors().isEmpty()
             ? result.errorMessage()
             : result.recordErrors().get(0).batchIndexErrorMessage();
-    BrokerClient.check(result.errorCode(), "The record was rejected", detail);
+    boolean mayBeStored = MAY_FOLLOW_APPEND.contains(Errors.forCode(result.errorCode()));
+    BrokerClient.check(
+        result.errorCode(),
+        mayBeStored ? "The record may or may not be stored" : "The record was rejected",
+        detail);
     return result.baseOffset();
   }
 

@@ -1,6 +1,7 @@
 package io.tidelog.console.backend;
 
 import static io.tidelog.security.acl.Permission.DELETE_GROUP;
+import static io.tidelog.security.acl.Permission.DELETE_TOPIC;
 import static io.tidelog.security.acl.Permission.DESCRIBE_CLUSTER;
 import static io.tidelog.security.acl.Permission.DESCRIBE_GROUP;
 import static io.tidelog.security.acl.Permission.DESCRIBE_TOPIC;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -108,6 +110,8 @@ final class NodeAccess {
     } else if (request instanceof OffsetCommitRequestData commit) {
       user.require(READ_GROUP, commit.groupId());
       commit.topics().forEach(topic -> user.require(READ_TOPIC, topic.name()));
+    } else if (request instanceof DeleteRecordsRequestData records) {
+      records.topics().forEach(topic -> user.require(DELETE_TOPIC, topic.name()));
     } else if (request instanceof DeleteGroupsRequestData groups) {
       groups.groupsNames().forEach(id -> user.require(DELETE_GROUP, id));
     } else if (request instanceof DescribeTransactionsRequestData transactions) {

@@ -42,6 +42,14 @@ public record TopicData(
     return index;
   }
 
+  /** Fails with status 409 if the caller has named the id of an earlier topic of this name. */
+  public TopicData requireId(String expected) {
+    if (expected != null && !expected.isEmpty() && !expected.equals(id)) {
+      throw HttpException.conflict("Topic %s was deleted and created again.".formatted(name));
+    }
+    return this;
+  }
+
   boolean has(int index) {
     return replicaSet(index).isPresent() || find(index).isPresent();
   }

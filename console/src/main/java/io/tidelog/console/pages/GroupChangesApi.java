@@ -178,7 +178,7 @@ final class GroupChangesApi {
     return selected;
   }
 
-  private static long known(TopicPartition partition, Long offset) {
+  static long known(TopicPartition partition, Long offset) {
     if (offset == null) {
       throw HttpException.unavailable(
           "Partition %s is offline or was deleted.".formatted(partition));

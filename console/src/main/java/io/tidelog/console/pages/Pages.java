@@ -26,6 +26,7 @@ public final class Pages {
           }
           new ActivityApi(clusters).register(routes);
           new TopicChangesApi(clusters).register(routes);
+          new DeleteRecordsApi(clusters).register(routes);
           new ProduceApi(clusters, decoders, source.clock()).register(routes);
           new GroupChangesApi(clusters).register(routes);
           new UsersApi(clusters, broker.settings()).register(routes);

@@ -90,10 +90,11 @@ final class ProduceApi {
   /**
    * @param type AVRO, PROTOBUF or JSON; null if there is an error
    * @param id null for a schema file
+   * @param messages the Protobuf messages to choose from
    * @param error why it is unknown whether there is a schema
    */
-  @JsonInclude(JsonInclude.Include.NON_NULL)
-  record SchemaRow(String type, Integer id, String error) {}
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  record SchemaRow(String type, Integer id, List<String> messages, String error) {}
 
   /** Each is null if there is no schema. */
   record TopicSchemas(SchemaRow key, SchemaRow value) {}
@@ -130,10 +131,11 @@ final class ProduceApi {
     try {
       return encoders
           .latest(isKey)
-          .map(encoder -> new SchemaRow(encoder.type().name(), encoder.id(), null))
+          .map(encoder ->
+              new SchemaRow(encoder.type().name(), encoder.id(), encoder.messageNames(), null))
           .orElse(null);
     } catch (SchemaException unknown) {
-      return new SchemaRow(null, null, unknown.getMessage());
+      return new SchemaRow(null, null, List.of(), unknown.getMessage());
     }
   }
 

@@ -43,6 +43,7 @@ public final class RecordsApi {
    * @param undecoded the first record that did not match and could not be decoded, with the reason
    */
   record Page(
+      String topicId,
       List<RecordView> records,
       String cursor,
       String head,
@@ -70,6 +71,8 @@ public final class RecordsApi {
         .param("zone", TimeParameters.ZONE)
         .param("cursor", "The cursor of the previous response, to continue from there.")
         .param("after", "The head of an earlier response, to get only records that are newer.")
+        .param(
+            "topicId", "The topicId of an earlier response. Another topic of this name gets 409.")
         .param("limit", "The most records to return, 1 to 500. The default is 50.")
         .param("q", "The text to search for.")
         .param("in", "Where to search: all, key, value or headers.")
@@ -92,7 +95,7 @@ public final class RecordsApi {
 
   private Page list(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
-    TopicData data = cluster.readableTopic(call.path("topic"));
+    TopicData data = cluster.readableTopic(call.path("topic")).requireId(call.text("topicId", ""));
     RecordQuery query = RecordQuery.parse(call, data, decoders.of(call, cluster, data, clock));
     List<Integer> partitions = query.partitions();
     long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
@@ -110,6 +113,7 @@ public final class RecordsApi {
           call.countRead(scan.readBytes());
         }
         return new Page(
+            data.id(),
             records,
             cursors.encode(scan.positions()),
             cursors.encode(scan.ends()),

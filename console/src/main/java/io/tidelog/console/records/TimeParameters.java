@@ -27,7 +27,7 @@ public final class TimeParameters {
       return OptionalLong.of(Math.clamp(TypedTime.parse(text, zone(call)).toEpochMilli(), 0, max));
     } catch (DateTimeException | ArithmeticException _) {
       throw HttpException.badRequest(
-          "The parameter time is invalid. Give epoch milliseconds, or a time such as 2024-05-31 12:00.");
+          "The time is invalid. Give a date that exists, such as 2024-05-31 or 2024-05-31 12:00, or epoch milliseconds.");
     }
   }
 

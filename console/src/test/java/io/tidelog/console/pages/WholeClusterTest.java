@@ -204,6 +204,27 @@ class WholeClusterTest {
   }
 
   @Test
+  void a_node_deletes_records_that_two_other_nodes_lead() {
+    Map<Integer, List<Integer>> onBoth = Map.of(0, List.of(2), 1, List.of(3));
+    join(
+        two.admin()
+            .createTopics(
+                List.of(new NewTopic("purged", onBoth).configs(Map.of("retention.ms", "-1"))))
+            .all());
+    clients.sendNumbered("purged", 2, 6);
+    String path = "/api/topics/purged/deletion";
+    eventually(() -> assertThat(expect(200, one.get(path)).get("offsets").asInt()).isEqualTo(6));
+
+    expect(204, one.send("POST", path, one.get(path).text()));
+
+    assertThat(expect(200, two.get(path)).get("offsets").asInt()).isZero();
+    join(two.admin().deleteTopics(List.of("purged")).all());
+    for (TestConsole node : List.of(one, two, three)) {
+      eventually(() -> expect(404, node.get("/api/topics/purged")));
+    }
+  }
+
+  @Test
   void every_node_shows_all_transactions_offsets_and_sizes() {
     assertThat(column(assertSame("/api/transactions").get("transactions"), "/id"))
         .containsExactly("payer", "late");

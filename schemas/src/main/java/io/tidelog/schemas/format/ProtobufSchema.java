@@ -193,12 +193,16 @@ final class ProtobufSchema extends Schema {
         return type;
       }
     }
-    List<String> own =
-        messages.keySet().stream().filter(key -> messages.get(key).getFile() == file).toList();
+    List<String> own = messageNames();
     throw new SchemaException(
         own.isEmpty()
             ? "the schema has no message"
             : "the schema has no message " + name + ", only " + String.join(", ", own));
+  }
+
+  @Override
+  public List<String> messageNames() {
+    return messages.keySet().stream().filter(key -> messages.get(key).getFile() == file).toList();
   }
 
   @Override

@@ -222,6 +222,11 @@ public abstract class Schema {
     return text;
   }
 
+  /** The full names of a Protobuf schema's own messages. The first is the default. */
+  public List<String> messageNames() {
+    return List.of();
+  }
+
   /** Whether the schema's type, or one of its types, is an array. */
   public boolean isArray() {
     return false;
