@@ -17,6 +17,7 @@ import {
   url,
   useApi,
   useQuery,
+  ZONE,
 } from '../kit/index.js'
 import { ReplicasCard } from '../pages/replicas.js'
 import { Elsewhere, useReplicas } from './elsewhere.js'
@@ -97,8 +98,8 @@ function OffsetStats({ log: { offsets, live, openTransactions } }) {
  */
 export function LogPage({ params }) {
   const [query, setQuery] = useQuery()
-  const { offset, time } = query
-  const lookup = useApi(offset || time ? apiUrl(params, 'lookup', { offset, time }) : null)
+  const { offset, time, zone = ZONE } = query
+  const lookup = useApi(offset || time ? apiUrl(params, 'lookup', { offset, time, zone: time && zone }) : null)
   /** @type {import('./types.js').Trace | null | undefined} */
   const trace = lookup.last
   const { partition, isLocal } = useReplicas(params, { everyMs: POLL_MS })

@@ -6,14 +6,17 @@ import {
   Loading,
   Notice,
   Segmented,
+  ZONE,
   formatBytes,
   formatCount,
   formatPercent,
+  formatTime,
   html,
   plural,
   useEffect,
   useState,
 } from '../kit/index.js'
+import { LinkZone } from '../pages/link-zone.js'
 import { batchUrl, offsetsOf } from './shared.js'
 
 /** @typedef {import('./types.js').Trace} Trace */
@@ -144,22 +147,13 @@ function Steps({ partition, trace }) {
 }
 
 /**
- * Milliseconds for a number or a date. Other text is left for the server to reject.
- * @param {string} text
- */
-function toMillis(text) {
-  const ms = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text.replace(' ', 'T')) : NaN
-  return Number.isNaN(ms) ? text : String(ms)
-}
-
-/**
  * The form for an offset or a time, and the steps of its lookup.
  * @param {object} props
  * @param {import('./types.js').Partition} props.partition
- * @param {{ offset?: string, time?: string }} props.query
+ * @param {{ offset?: string, time?: string, zone?: string }} props.query
  * @param {{ data?: Trace | null, error?: unknown, loading: boolean }} props.result
  * @param {string} props.example an offset in the log
- * @param {(target: { offset: string | null, time: string | null }) => void} props.onLookup
+ * @param {(target: { offset: string | null, time: string | null, zone: string | null }) => void} props.onLookup
  */
 export function LookupCard({ partition, query, result, example, onLookup }) {
   const [by, setBy] = useState(query.time ? 'time' : 'offset')
@@ -171,13 +165,13 @@ export function LookupCard({ partition, query, result, example, onLookup }) {
       setText(query.time ?? query.offset ?? '')
     }
   }, [query.time, query.offset])
-  const placeholder = by === 'offset' ? example : new Date(Date.now() - 3600000).toISOString().slice(0, 16) + 'Z'
+  const placeholder = by === 'offset' ? example : formatTime(Date.now() - 3_600_000).slice(0, 16)
   /** @param {Event} event */
   const onSubmit = (event) => {
     event.preventDefault()
     const wanted = text.trim() || placeholder
     setRuns(runs + 1)
-    onLookup(by === 'offset' ? { offset: wanted, time: null } : { offset: null, time: toMillis(wanted) })
+    onLookup(by === 'offset' ? { offset: wanted, time: null, zone: null } : { offset: null, time: wanted, zone: ZONE })
   }
   return html`<${Card} title="Look up a record" subtitle="Watch how a broker finds an offset or a time.">
     <div class="stack lookup">
@@ -194,7 +188,7 @@ export function LookupCard({ partition, query, result, example, onLookup }) {
             setText('')
           }}
         />
-        <${Field} label=${by === 'offset' ? 'Offset' : 'Date and time, or milliseconds'}>
+        <${Field} label=${by === 'offset' ? 'Offset' : `Time (${ZONE})`}>
           <input
             class="mono"
             value=${text}
@@ -204,6 +198,7 @@ export function LookupCard({ partition, query, result, example, onLookup }) {
         <//>
         <${Button} kind="primary" type="submit" icon="search">Look up<//>
       </form>
+      <${LinkZone} zone=${query.zone} />
       ${result.error
         ? html`<${ErrorNotice} error=${result.error} />`
         : result.data

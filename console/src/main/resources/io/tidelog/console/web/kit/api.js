@@ -65,6 +65,7 @@ async function send(method, address, body, signal, ifUnanswered = UNKNOWN_OUTCOM
       headers: body === undefined ? {} : { 'Content-Type': 'application/json' },
       body: body === undefined ? undefined : JSON.stringify(body)
     })
+    if (response.headers.get('Content-Type') === 'application/octet-stream' && response.ok) return new Uint8Array(await response.arrayBuffer())
     text = await response.text()
   } catch (error) {
     if (signal?.aborted) throw error
@@ -81,7 +82,7 @@ async function send(method, address, body, signal, ifUnanswered = UNKNOWN_OUTCOM
 
 /** @typedef {(address: string, body?: unknown, signal?: AbortSignal) => Promise<any>} SendBody */
 
-/** Each method returns the JSON of the response, or throws an ApiError. None waits without a limit. */
+/** Each method returns the JSON or the bytes of the response, or throws an ApiError. None waits without a limit. */
 export const api = {
   /** @type {(address: string, signal?: AbortSignal) => Promise<any>} */
   get: (address, signal) => send('GET', address, undefined, signal, NO_RESPONSE),

@@ -84,8 +84,11 @@ export function formatDuration(value) {
   return `${WHOLE.format(Math.floor(ms / largeMs))} ${large}${rest ? ` ${rest} ${small}` : ''}`
 }
 
+/** The zone of every time that a page prints, and of those that the user types. */
+export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone
+
 /**
- * Local time, such as 2026-03-01 14:05:09.123. Kafka's -1 for "no timestamp" is a dash.
+ * A time in `ZONE`, such as 2026-03-01 14:05:09.123. Kafka's -1 for "no timestamp" is a dash.
  * @param {Numeric} value epoch milliseconds
  */
 export function formatTime(value) {

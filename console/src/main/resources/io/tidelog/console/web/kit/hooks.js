@@ -87,7 +87,8 @@ export function useApi(address, { everyMs = 0, keep = false } = {}) {
         if (signal.aborted) return
         const error = /** @type {ApiError} */ (thrown)
         fail(error)
-        if (isFinal(error)) return
+        // What was deleted can be created again.
+        if (isFinal(error) && error.status !== 404) return
       }
       if (everyMs && !signal.aborted) timer = window.setTimeout(poll, everyMs)
     }

@@ -19,8 +19,8 @@ const MAX_COLOURED_TOKENS = 10_000
 /** A string may lack its end, if the JSON is truncated. */
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"?|[{}[\],:]|[^\s{}[\],:"]+/g
 
-/** @param {Payload} payload */
-function bytesOf(payload) {
+/** @param {{text?: string, base64?: string}} payload */
+export function bytesOf(payload) {
   return payload.text === undefined
     ? Uint8Array.from(atob(payload.base64 ?? ''), (c) => c.charCodeAt(0))
     : new TextEncoder().encode(payload.text)
@@ -30,7 +30,19 @@ function bytesOf(payload) {
 export const textOf = (payload) => payload.text ?? new TextDecoder().decode(bytesOf(payload))
 
 /** @param {Uint8Array} bytes */
-const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+
+/** @param {Uint8Array} bytes */
+export const base64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
+
+/** Undefined unless the text gives exactly these bytes again. @param {Uint8Array} bytes */
+export function utf8(bytes) {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+  } catch {
+    return undefined
+  }
+}
 
 /** @param {Payload} payload */
 export const hexOf = (payload) => hex(bytesOf(payload))
@@ -74,9 +86,18 @@ export function Preview({ payload, format, highlight }) {
   return html`<${Highlighted} text=${textOf(payload)} part=${highlight} />`
 }
 
+/** Matches each character as it is, or as an escape of JSON. @param {string} part */
+function patternOf(part) {
+  /** @param {string} char */
+  const code = (char) => `u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+  /** @param {string} char */
+  const forms = (char) => `(?:\\${code(char)}|\\\\(?:${code(char.toLowerCase())}|${code(char.toUpperCase())}))`
+  return new RegExp(part.split('').map(forms).join(''), 'i')
+}
+
 /** The start of a text, or the surroundings of the part that a search found. @param {{text: string, part?: string}} props */
 export function Highlighted({ text, part }) {
-  const found = part ? new RegExp(part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i').exec(text) : null
+  const found = part ? patternOf(part).exec(text) : null
   if (!found) return text.slice(0, PREVIEW_CHARS)
   const from = found.index > 40 ? found.index - 24 : 0
   const end = found.index + found[0].length

@@ -1,12 +1,12 @@
 import { api, Button, Dialog, Field, html, toast, url, useAction, useApi, useDebounced, useState } from '../kit/index.js'
 import { onValue } from './lists.js'
 import { numberOptions, SCHEMA_TYPES } from './payload.js'
-import { draftOf, fieldsOf, isUnedited } from './record-draft.js'
+import { draftOf, fieldsOf, inFormat, isUnedited, messageOf } from './record-draft.js'
 
 /**
  * @typedef {import('./record-draft.js').Draft} Draft
  * @typedef {import('./record-draft.js').HeaderDraft} HeaderDraft
- * @typedef {{type?: keyof typeof SCHEMA_TYPES, id?: number, error?: string}} Schema
+ * @typedef {{type?: keyof typeof SCHEMA_TYPES, id?: number, messages?: string[], error?: string}} Schema
  */
 
 /** @type {Draft} */
@@ -34,8 +34,8 @@ export function ProduceDialog({ topic, record, onClose, onDone }) {
   const produce = useAction(async () => {
     const written = await api.post(url('/api/topics/:topic/records', { topic: target.trim() }), {
       partition: partition === '' ? null : Number(partition),
-      ...fieldsOf('key', withFormat('key', key)),
-      ...fieldsOf('value', withFormat('value', value)),
+      ...fieldsOf('key', withFormat('key', key), schemaOf('key')?.messages),
+      ...fieldsOf('value', withFormat('value', value), schemaOf('value')?.messages),
       headers: headers.map((header) => ({ key: header.name, ...fieldsOf('value', header.value) }))
     })
     const place = `Produced to partition ${written.partition}${isSameTopic ? '' : ` of ${target.trim()}`} at offset ${written.offset}.`
@@ -65,17 +65,24 @@ export function ProduceDialog({ topic, record, onClose, onDone }) {
 function PartFields({ label, draft, schema, onChange }) {
   const isKey = label === 'Key'
   const own = draft.stored?.decoded
-  return html`<${Field} label=${label} hint=${hintOf(isKey, draft, schema)}>
+  return html`<${Field} label=${label} hint=${hintOf(isKey, draft, schema)} error=${draft.problem}>
       <${DraftInput} draft=${draft} onChange=${onChange} rows=${isKey ? 1 : 7} autofocus=${isKey}
         placeholder=${isKey && !(draft.stored && isUnedited(draft)) ? 'null' : undefined} />
     <//>
-    <${Field} label=${`${label} format`}>
-      <select value=${draft.format} onChange=${onValue((format) => onChange({ format }))}>
-        ${own?.type && own.id !== undefined && html`<option value="own">${SCHEMA_TYPES[own.type]}, id ${own.id}</option>`}
-        ${(schema?.type || draft.format === 'schema') && html`<option value="schema">Topic's schema</option>`}
-        ${plainOptions()}<option value="null">${isKey ? 'Null' : 'Tombstone'}</option>
-      </select>
-    <//>`
+    <div class="stack">
+      <${Field} label=${`${label} format`}>
+        <select value=${draft.format} onChange=${onValue((format) => onChange(inFormat(draft, format)))}>
+          ${own?.type && own.id !== undefined && html`<option value="own">${SCHEMA_TYPES[own.type]}, id ${own.id}</option>`}
+          ${(schema?.type || draft.format === 'schema') && html`<option value="schema">Topic's schema</option>`}
+          ${plainOptions()}<option value="null">${isKey ? 'Null' : 'Tombstone'}</option>
+        </select>
+      <//>
+      ${draft.format === 'schema' && schema?.messages && html`<${Field} label=${`${label} message`}>
+        <select value=${messageOf(draft, schema.messages)} onChange=${onValue((message) => onChange({ message }))}>
+          ${schema.messages.map((name) => html`<option value=${name}>${name}</option>`)}
+        </select>
+      <//>`}
+    </div>`
 }
 
 const plainOptions = () =>
@@ -91,7 +98,7 @@ function hintOf(isKey, draft, schema) {
   if (format === 'schema' && schema?.type) {
     return `JSON, which is encoded as ${SCHEMA_TYPES[schema.type]} ${schema.id ? `with schema id ${schema.id}` : 'without a schema id'}.`
   }
-  if (format === 'text' && draft.stored?.text?.includes('\r')) return 'The browser has replaced each CR and CRLF with LF.'
+  if (format === 'text' && draft.start?.text.includes('\r')) return 'The browser has replaced each CR and CRLF with LF.'
   return schema?.error && !isKey ? `The topic's schema is unknown: ${schema.error}.` : undefined
 }
 
@@ -102,8 +109,8 @@ function hintOf(isKey, draft, schema) {
 function DraftInput({ draft, rows, onChange, ...rest }) {
   const isNull = draft.format === 'null'
   const shared = { class: 'mono', disabled: isNull, value: isNull ? '' : draft.text, spellcheck: false, ...rest }
-  const onInput = onValue((text) => onChange({ text }))
-  return rows > 1 || /[\r\n]/.test(draft.stored?.text ?? '')
+  const onInput = onValue((text) => onChange({ text, problem: undefined }))
+  return rows > 1 || /[\r\n]/.test(`${draft.stored?.text}${draft.text}`)
     ? html`<textarea rows=${Math.max(2, rows)} ...${shared} onInput=${onInput}></textarea>`
     : html`<input ...${shared} onInput=${onInput} />`
 }
@@ -121,11 +128,13 @@ function HeaderFields({ headers, onChange }) {
       <input class="mono" aria-label=${`Name of ${label}`} placeholder="Name" required=${header.value.stored === undefined}
         value=${header.name} onInput=${onValue((name) => edit({ name }))} spellcheck=${false} />
       <${DraftInput} aria-label=${`Value of ${label}`} draft=${header.value} rows=${1} onChange=${editValue} />
-      <select aria-label=${`Format of ${label}`} value=${header.value.format} onChange=${onValue((format) => editValue({ format }))}>
+      <select aria-label=${`Format of ${label}`} value=${header.value.format}
+        onChange=${onValue((format) => editValue(inFormat(header.value, format)))}>
         ${plainOptions()}<option value="null">Null</option>
       </select>
       <${Button} kind="quiet" icon="close" label=${`Remove ${label}`} onClick=${() => onChange(headers.filter((other) => other !== header))} />
-    </div>`
+    </div>
+    ${header.value.problem && html`<span class="field-error" role="alert">${header.value.problem}</span>`}`
   }
   return html`<div class="produce-headers" role="group" aria-label="Headers">
     ${headers.length > 0 && html`<span class="field-label">Headers</span>`}

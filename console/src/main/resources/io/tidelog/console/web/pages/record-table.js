@@ -14,7 +14,8 @@ import {
   Table,
   url,
   useApi,
-  useState
+  useState,
+  ZONE
 } from '../kit/index.js'
 import { bytesUrl, logUrl, recordsUrl } from './links.js'
 import { Contents, formatFor, hexOf, Highlighted, JsonText, Preview, SCHEMA_TYPES, SchemaText, storedFormat, textOf } from './payload.js'
@@ -48,7 +49,7 @@ export function RecordTable({ topic, records, format, numbers, highlight, onRese
       cell: (row) => (isStored(row) || row.lastOffset === row.offset ? String(row.offset) : `${row.offset}–${row.lastOffset}`)
     },
     {
-      title: 'Timestamp',
+      title: `Timestamp (${ZONE})`,
       wide: true,
       cell: (row) => (isStored(row) ? html`<span class="nowrap num muted">${formatTime(row.timestamp)}</span>` : '')
     },
@@ -132,7 +133,7 @@ function RecordDetail({ topic, listed, format, numbers, onResend }) {
   const facts = [
     ['Partition', partition],
     ['Offset', html`<a href=${recordsUrl(topic, partition, offset)}>${String(offset)}</a>`],
-    [record.timestampType, `${formatTime(record.timestamp)} (${record.timestamp})`],
+    [record.timestampType, `${formatTime(record.timestamp)} ${ZONE} (${record.timestamp})`],
     ['Compression', record.compression],
     ...(record.producerId === undefined ? [] : [['Producer id', String(record.producerId)]]),
     ...(record.transaction ? [['Transaction', record.transaction]] : []),

@@ -14,6 +14,7 @@ import {
   url,
   useApi,
   useQuery,
+  useRef,
   useSession,
   useState
 } from '../kit/index.js'
@@ -56,8 +57,14 @@ export function Topic({ params: { topic: name } }) {
     { id: 'configs', label: 'Configs' }
   ]
   const tab = tabs.find(({ id }) => id === query.tab)?.id ?? 'records'
+  /** Where the user left each tab, with its search. */
+  const left = useRef(/** @type {Map<string, string>} */ (new Map()))
+  const openTab = (/** @type {string} */ id) => {
+    left.current.set(topicUrl(name, tab), location.pathname + location.search)
+    navigate(left.current.get(topicUrl(name, id)) ?? topicUrl(name, id === 'records' ? undefined : id))
+  }
   const dialogProps = {
-    topic: dialog?.topic,
+    ...dialog,
     onClose: () => setDialog(null),
     onDone: () => {
       setDialog(null)
@@ -86,9 +93,9 @@ export function Topic({ params: { topic: name } }) {
     <${Async} of=${result}>
       ${(/** @type {TopicRow} */ data) => html`<div class="stack">
         ${data.replicationFactor !== null && html`<${StaleMetadata} />`}
-        <${Tabs} label="Topic" tabs=${tabs} value=${tab}
-          onChange=${(/** @type {string} */ id) => navigate(topicUrl(name, id === 'records' ? undefined : id))} />
-        ${tab === 'records' && html`<${Records} key=${changes} topic=${data} />`}
+        <${Tabs} label="Topic" tabs=${tabs} value=${tab} onChange=${openTab} />
+        ${tab === 'records' && html`<${Records} key=${changes} topic=${data}
+          openDialog=${(/** @type {import('preact').ComponentType<any>} */ form, props = {}) => setDialog({ form, topic: data, ...props })} />`}
         ${tab === 'partitions' && html`<${Partitions} key=${changes} topic=${name} />`}
         ${tab === 'groups' && html`<${GroupList} topic=${name} />`}
         ${tab === 'clients' && html`<${TopicClients} topic=${name} />`}

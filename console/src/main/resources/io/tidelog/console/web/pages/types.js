@@ -23,7 +23,7 @@
  * @typedef {{kind: 'corrupt' | 'unsupported', partition: number, offset: Long, lastOffset: Long, reason: string,
  *   segment: Long | null, position: number | null}} UnreadableRange
  * @typedef {StoredRecord | UnreadableRange} Entry
- * @typedef {{records: Entry[], cursor: string, head: string, passed: Long, remaining: Long, missing: Missing[],
+ * @typedef {{topicId: string | null, records: Entry[], cursor: string, head: string, passed: Long, remaining: Long, missing: Missing[],
  *   undecoded?: string}} RecordPage
  */
 

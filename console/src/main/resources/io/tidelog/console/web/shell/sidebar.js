@@ -1,4 +1,4 @@
-import { api, Badge, Button, html, Icon, toast, useLayoutEffect, useLocation, useSession, useState } from '../kit/index.js'
+import { api, Badge, Button, html, Icon, toast, useLayoutEffect, useLocation, useSession, useState, ZONE } from '../kit/index.js'
 import { ThemeSwitch } from './theme.js'
 
 /** @typedef {import('../kit/index.js').PageRoute} PageRoute */
@@ -24,6 +24,7 @@ function Source() {
         <${Badge} tone=${writable ? 'warn' : 'neutral'}>${writable ? 'Writable' : 'Read-only'}<//>
       </div>
       <div class="mono truncate" title=${name}>${name}</div>
+      <div class="muted small">Times in ${ZONE}</div>
     </div>
   `
 }
