@@ -171,8 +171,31 @@ final class CheckedBytes implements SoundWalk.Trust {
     if (knownAt(stretch.part().from()) == null) {
       NonBlocking.check(); // The log syncs its record of the range.
     }
-    if (isNew(stretch)) {
+    if (isOpen(stretch) ? isNewAtEnd(stretch) : isNew(stretch)) {
       told.accept(stretch.toString());
+    }
+  }
+
+  private static boolean isOpen(DamagedStretch stretch) {
+    return stretch.part().endOffset() == LogPart.OPEN;
+  }
+
+  /** An open range must not cover later batches. The walk that reaches them records it instead. */
+  private boolean isNewAtEnd(DamagedStretch stretch) {
+    synchronized (segment) {
+      return stretch.part().to() >= segment.sizeBytes() && isNew(stretch);
+    }
+  }
+
+  /** Ends an open range at the batch that is appended. The caller holds the segment's monitor. */
+  void appended(RecordBatch batch) {
+    if (!stretches.isEmpty()) {
+      synchronized (this) {
+        stretches =
+            stretches.stream()
+                .map(each -> isOpen(each) ? each.endingAt(batch.baseOffset()) : each)
+                .toList();
+      }
     }
   }
 

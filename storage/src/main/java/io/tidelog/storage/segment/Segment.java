@@ -275,6 +275,7 @@ public final class Segment implements TimedSegment {
     checked.saw(batch);
     synchronized (this) {
       indexes.add(batch, sizeBytes);
+      checked.appended(batch);
       if (sizeBytes == 0) {
         firstTimestamp = batch.maxTimestamp();
       }

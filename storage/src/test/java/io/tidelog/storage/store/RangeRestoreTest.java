@@ -20,6 +20,7 @@ import io.tidelog.storage.heal.SourceId;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.log.FencedLogException;
+import io.tidelog.storage.loss.LostRanges;
 import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
 import io.tidelog.storage.producer.TransactionGuard;
@@ -844,6 +845,26 @@ class RangeRestoreTest {
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, 2, 1))
           .isInstanceOf(LostOffsetsException.class);
       assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(2, 3));
+    }
+  }
+
+  @Test
+  void a_corrupt_last_batch_does_not_take_the_batches_that_are_appended_later() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    Writers writers = new Writers();
+    try (Replica written = Replica.open(disk, DATA, Map.of())) {
+      LogReplica.of(written.log).becomeLeader(1);
+      writers.idempotent(10, 3, START_MS).to(written.log, 1);
+      written.commitAll(1);
+    }
+    Loss.flip(disk, SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG), RecordBatch.HEADER_BYTES + 2);
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      LogReplica.of(replica.log).becomeLeader(2);
+      writers.idempotent(11, 2, START_MS).to(replica.log, 2);
+      writers.idempotent(12, 2, START_MS).to(replica.log, 2);
+
+      assertThat(LostRanges.corruptIn(replica.log.view())).containsExactly(new OffsetRange(0, 3));
     }
   }
 
