@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** Lists the routes, for {@code GET /api}, the API page and docs/reference/console-api.md. */
+/** Lists the routes, for {@code GET /api} and the API page. */
 final class ApiIndex {
   record Entry(
       String method,

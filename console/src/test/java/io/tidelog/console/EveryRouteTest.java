@@ -308,16 +308,16 @@ class EveryRouteTest {
   }
 
   @Test
-  void the_manual_names_every_route() throws IOException {
-    StringBuilder manual = new StringBuilder();
-    for (String page : List.of("reference/console-api", "reference/metrics")) {
-      manual.append(Files.readString(Path.of("../docs", page + ".md")));
+  void the_index_describes_every_route_and_parameter() {
+    List<String> described = new ArrayList<>();
+    for (JsonNode route : console.get("/api").get("routes")) {
+      String name = route.get("method").asText() + " " + route.get("path").asText();
+      described.add(name);
+      assertThat(route.get("summary").asText()).as(name).endsWith(".");
+      assertThat(route.get("params")).as(name).allMatch(text -> text.asText().endsWith("."));
     }
-    String text = manual.toString().replace(" P/", " /api/topics/{topic}/partitions/{partition}/");
-    for (Route route : console.console().routes()) {
-      assertThat(text.contains(route.pattern().startsWith("/api") ? "`" + route : route.pattern()))
-          .as(route + " is documented")
-          .isTrue();
-    }
+    assertThat(described)
+        .containsExactlyInAnyOrderElementsOf(
+            console.console().routes().stream().map(Route::toString).toList());
   }
 }

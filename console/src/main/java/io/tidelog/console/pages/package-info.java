@@ -1,6 +1,6 @@
 /**
  * Job: the JSON API of the console's pages for the overview, the cluster, topics, groups,
- * transactions, users, ACLs and quotas. {@code docs/reference/console-api.md} describes each route.
+ * transactions, users, ACLs and quotas. {@code GET /api} describes each route.
  *
  * <p>Start reading at: {@link io.tidelog.console.pages.Pages}.
  *

@@ -1,4 +1,4 @@
-// The responses of the API. docs/reference/console-api.md describes their fields.
+// The responses of the API.
 
 /** @typedef {number | string} Long A string if it is above 2^53. */
 
