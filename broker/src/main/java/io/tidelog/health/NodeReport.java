@@ -131,7 +131,7 @@ public record NodeReport(
   String knownVersion() {
     return switch (coverage) {
       case COMPLETE -> version == null ? "0.3" : version;
-      case DIRECTORIES -> "before 0.3, or Kafka";
+      case DIRECTORIES -> "Kafka, or an old release";
       case DENIED, NONE, NOT_ASKED -> null;
     };
   }

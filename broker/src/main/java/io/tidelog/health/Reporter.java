@@ -425,7 +425,7 @@ public final class Reporter {
     return new Problem(
         kind,
         name.topic(),
-        "%s has no local or remote records for %s, and consumers %s. Either compaction had removed them before Tidelog 0.6 or earlier tiered the topic, or they are lost"
+        "%s has no local or remote records for %s, and consumers %s. Either compaction had removed them before an old release tiered the topic, or they are lost"
             .formatted(name, Healer.describe(gaps), effect),
         "If this partition has never lost a file or an object, no record is missing. If another replica has these offsets on its disk, make it the leader. Otherwise end this finding with `tidelog cluster give-up %s --partition %d`."
             .formatted(name.topic(), name.partition()));

@@ -189,7 +189,7 @@ class SurveyTest {
     assertThat(survey(open()).nodes().get(0).version()).isEqualTo("9.1.0");
     assertThat(survey(third).nodes().get(0).version()).isEqualTo("0.3");
     assertThat(survey(new DescribeConfigsResponseData()).nodes().get(0).version())
-        .isEqualTo("before 0.3, or Kafka");
+        .isEqualTo("Kafka, or an old release");
     assertThat(survey().nodes().get(0).version()).isNull();
     assertThat(survey(open()).seenBy(topic -> true, topic -> true, false).nodes().get(0).version())
         .isNull();

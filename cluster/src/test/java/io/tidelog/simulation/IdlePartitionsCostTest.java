@@ -10,7 +10,7 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Executes the table of idle partitions in {@code docs/internals/costs.md}. */
+/** Executes the table of idle partitions in {@code testkit/src/test/resources/costs.md}. */
 class IdlePartitionsCostTest {
   private static final ClassLoader LOADER = new ReadCountingLoader();
 

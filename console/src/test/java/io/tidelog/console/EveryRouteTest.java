@@ -2,6 +2,7 @@ package io.tidelog.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
@@ -12,7 +13,6 @@ import io.tidelog.registry.RegistrySettings;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -310,7 +310,7 @@ class EveryRouteTest {
   @Test
   void the_index_describes_every_route_and_parameter() {
     List<String> described = new ArrayList<>();
-    for (JsonNode route : console.get("/api").get("routes")) {
+    for (JsonNode route : alice.get("/api").json().get("routes")) {
       String name = route.get("method").asText() + " " + route.get("path").asText();
       described.add(name);
       assertThat(route.get("summary").asText()).as(name).endsWith(".");

@@ -39,8 +39,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Executes the table "A broker" of docs/internals/costs.md. Many operations share one restart, so a
- * scan that is needed only once counts against the first operation that needs it.
+ * Executes the table "A broker" of testkit/src/test/resources/costs.md. Many operations share one
+ * restart, so a scan that is needed only once counts against the first operation that needs it.
  */
 class BrokerCostTableTest {
   private static final int SEGMENTS = 3;

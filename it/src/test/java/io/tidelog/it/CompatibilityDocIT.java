@@ -5,12 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.testkit.kafka.RawClient;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.List;
 import org.apache.kafka.common.message.ApiMessageType.ListenerType;
-import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
@@ -18,31 +15,13 @@ import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The table of docs/reference/compatibility.md is what a broker that runs says of itself, beside
- * what Kafka's own code makes a broker say.
- */
+/** docs/reference/compatibility.md says that a broker offers exactly Kafka's APIs and versions. */
 class CompatibilityDocIT {
-  private static final String HEAD =
-      "| key | API | Kafka 4.4.0 | Tidelog |\n| --- | --- | --- | --- |\n";
-  private static final String NOT_OFFERED = "–";
-
   @TempDir Path directory;
 
   @Test
-  void the_table_of_apis_is_what_the_running_broker_offers_beside_kafka() throws Exception {
-    String table = table(kafkas(), tidelogs());
-    Path document =
-        Path.of("..", "docs", "reference", "compatibility.md").toAbsolutePath().normalize();
-    String text = Files.readString(document);
-    int start = text.indexOf(HEAD);
-    int end = text.indexOf("\n\n", start);
-    assertThat(start).as("where the table begins").isPositive();
-    Path wanted = Path.of("target", "compatibility.md").toAbsolutePath();
-    Files.writeString(wanted, text.substring(0, start) + table + text.substring(end + 1));
-    assertThat(Files.readString(wanted))
-        .withFailMessage("The table of APIs is out of date. Run: cp %s %s", wanted, document)
-        .isEqualTo(text);
+  void a_running_broker_offers_the_apis_and_versions_of_kafka() throws Exception {
+    assertThat(ranges(tidelogs())).isNotEmpty().isEqualTo(ranges(kafkas()));
   }
 
   /** What a broker of Kafka without a receiver of telemetry advertises. */
@@ -57,29 +36,10 @@ class CompatibilityDocIT {
     }
   }
 
-  private static String table(ApiVersionCollection kafka, ApiVersionCollection tidelog) {
-    Set<Short> keys = new TreeSet<>();
-    kafka.forEach(api -> keys.add(api.apiKey()));
-    tidelog.forEach(api -> keys.add(api.apiKey()));
-    StringBuilder table = new StringBuilder(HEAD);
-    for (short key : keys) {
-      table.append(
-          "| %d | %s | %s | %s |%n"
-              .formatted(
-                  key,
-                  ApiKeys.forId(key).name,
-                  versions(kafka.find(key)),
-                  versions(tidelog.find(key))));
-    }
-    return table.toString();
-  }
-
-  private static String versions(ApiVersion api) {
-    if (api == null) {
-      return NOT_OFFERED;
-    }
-    return api.minVersion() == api.maxVersion()
-        ? Short.toString(api.maxVersion())
-        : api.minVersion() + "–" + api.maxVersion();
+  private static List<String> ranges(ApiVersionCollection apis) {
+    return apis.stream()
+        .map(api -> ApiKeys.forId(api.apiKey()) + " " + api.minVersion() + "-" + api.maxVersion())
+        .sorted()
+        .toList();
   }
 }

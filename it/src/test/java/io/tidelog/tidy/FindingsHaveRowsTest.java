@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Every stable code has a row in {@code docs/reference/errors.md}, and every row has a code. */
+/** Each code that calls for an action has a row in {@code docs/reference/errors.md}. */
 @Tag("check")
 class FindingsHaveRowsTest {
   private static final Pattern FINDINGS =
@@ -26,9 +26,12 @@ class FindingsHaveRowsTest {
   private final Path page = Project.find().file("docs/reference/errors.md");
 
   @Test
-  void every_kind_of_finding_has_its_row() throws IOException {
+  void every_finding_that_needs_an_action_has_its_row() throws IOException {
     String expected =
-        Arrays.stream(FindingKind.values()).map(this::row).collect(Collectors.joining());
+        Arrays.stream(FindingKind.values())
+            .filter(kind -> !kind.advice().matches("none(, because .*)?"))
+            .map(this::row)
+            .collect(Collectors.joining());
     if (Boolean.getBoolean("tidelog.docs.write")) {
       String text = Project.read(page);
       Matcher table = findings(text);

@@ -11,11 +11,11 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A row of a table in {@code docs/internals/costs.md}. A bound is a sum of products, such as {@code
- * 64 KiB + 2 × log}.
+ * A row of a table in {@code testkit/src/test/resources/costs.md}. A bound is a sum of products,
+ * such as {@code 64 KiB + 2 × log}.
  */
 public record CostBounds(String reads, String writes) {
-  private static final Path PAGE = Path.of("../docs/internals/costs.md");
+  private static final Path PAGE = Path.of("../testkit/src/test/resources/costs.md");
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
   /** The rows below a heading, by operation. A row may list operations, with semicolons. */

@@ -66,7 +66,7 @@ public final class ClientsCommand implements Callable<Integer> {
     }
     if (!responses.lacking().isEmpty()) {
       throw CommandException.failed(
-          "the clients of %s are not listed: Kafka and Tidelog before 0.6 cannot list them, you lack Describe on the cluster, or there was no response"
+          "the clients of %s are not listed: Kafka and old releases cannot list them, you lack Describe on the cluster, or there was no response"
               .formatted(Plural.named("broker", responses.lacking())));
     }
     return ExitCode.OK;

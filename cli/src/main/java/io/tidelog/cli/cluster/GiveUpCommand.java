@@ -142,7 +142,7 @@ final class GiveUpCommand implements Callable<Integer> {
       int leader = info.leader().id();
       if (!UnavailableReplica.areReportedIn(reports.configs(leader))) {
         throw CommandException.failed(
-            "broker %d, the leader of %s, cannot give up offsets: it is Kafka, Tidelog before 0.3, or a single node before 0.4. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
+            "broker %d, the leader of %s, cannot give up offsets: it runs Kafka or an old release. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
                 .formatted(leader, name()));
       }
       return plan(reports.of(topic, info));

@@ -86,7 +86,7 @@ final class RelistCommand implements Callable<Integer> {
 
   private static String whyNot(List<String> lines) {
     if (lines.isEmpty()) {
-      return "has no remote store or runs a release before 0.4, or you lack Alter on the cluster";
+      return "has no remote store or runs an old release, or you lack Alter on the cluster";
     }
     return lines.get(0).equals("plugin")
         ? "uses a plugin, whose store cannot be listed"

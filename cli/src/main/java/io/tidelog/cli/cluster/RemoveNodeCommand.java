@@ -65,7 +65,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
 
   @Option(
       names = "--trust-other-replicas",
-      description = "Assume that the replicas on Kafka brokers and on Tidelog 0.2 are complete.")
+      description = "Assume that the replicas on Kafka brokers are complete.")
   private boolean trustsOthers;
 
   @Mixin private Reassignment reassignment;

@@ -58,7 +58,7 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
 
   @Option(
       names = "--trust-other-replicas",
-      description = "Assume that the replicas on Kafka brokers and on Tidelog 0.2 are complete.")
+      description = "Assume that the replicas on Kafka brokers are complete.")
   private boolean trustsOthers;
 
   @Option(

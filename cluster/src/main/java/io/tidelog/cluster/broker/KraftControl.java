@@ -424,7 +424,7 @@ public final class KraftControl implements ClusterControl {
           Errors.forCode(((AlterPartitionResponseData) response.data()).errorCode()).maybeThrow();
           if (RaiseEpochsTag.of(response.data()).isEmpty()) {
             LOG.warn(
-                "The active controller runs Kafka or Tidelog before 0.5, so it has not raised the leader epochs. Schema ids may repeat.");
+                "The active controller runs Kafka or an old release, so it has not raised the leader epochs. Schema ids may repeat.");
           }
         });
   }

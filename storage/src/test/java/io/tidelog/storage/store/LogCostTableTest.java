@@ -40,7 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Executes the table "One log" of docs/internals/costs.md. Each cell begins with a restart. */
+/**
+ * Executes the table "One log" of testkit/src/test/resources/costs.md. Each cell begins with a
+ * restart.
+ */
 class LogCostTableTest {
   private static final int SEGMENTS = 3;
   private static final int SEGMENT_BYTES = 200 << 10;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Executes the table "A read-only directory" of docs/internals/costs.md. */
+/** Executes the table "A read-only directory" of testkit/src/test/resources/costs.md. */
 class ReadOnlyCostTableTest {
   private static final Path DATA = Path.of("/data");
   private static final Path ORDERS = DATA.resolve("orders-0");

@@ -6,7 +6,7 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 
 /**
  * Replaces Kafka's class, which gets a metric's name from a class whose initializer starts the
- * JDK's MBean server. See decision 0090.
+ * JDK's MBean server.
  */
 public abstract class CoordinatorMetrics {
   public static MetricName getMetricName(String group, String type, String name) {
