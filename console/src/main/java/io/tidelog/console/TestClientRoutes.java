@@ -46,12 +46,15 @@ record TestClientRoutes(Function<Call, LocalClient> clients, Supplier<Object> st
 
   record AwaitRecords(@Nullable String topic, @Nullable Integer count, @Nullable Long timeoutMs) {}
 
-  record AwaitCaughtUp(@Nullable String group, @Nullable Long timeoutMs) {}
+  record AwaitCaughtUp(
+      @Nullable String group, @Nullable List<@Nullable String> topics, @Nullable Long timeoutMs) {}
 
   record AwaitAssignment(
       @Nullable String group, @Nullable Integer members, @Nullable Long timeoutMs) {}
 
   record Records(List<StoredRecord> records) {}
+
+  record Report(String text) {}
 
   void addTo(Routes routes, UnaryOperator<Handler> guard) {
     Function<Handler, Handler> wrap = guard.compose(TestClientRoutes::bounded);
@@ -65,6 +68,10 @@ record TestClientRoutes(Function<Call, LocalClient> clients, Supplier<Object> st
     routes
         .post("/records/read", "The committed records.", wrap.apply(this::read))
         .needs(Permission.READ_TOPIC);
+    routes.get(
+        "/report",
+        "What the broker has seen.",
+        wrap.apply(call -> new Report(clients.apply(call).report())));
     Route.Kind wait = Route.Kind.WAIT;
     routes
         .add(wait, "POST", "/records/await", "Waits for records.", wrap.apply(this::await))
@@ -137,7 +144,14 @@ record TestClientRoutes(Function<Call, LocalClient> clients, Supplier<Object> st
 
   private Object caughtUp(Call call) {
     AwaitCaughtUp wait = call.body(AwaitCaughtUp.class);
-    clients.apply(call).awaitCaughtUp(describable(call, wait.group), timeout(wait.timeoutMs));
+    List<String> topics =
+        wait.topics == null
+            ? List.of()
+            : wait.topics.stream().map(one -> required("topics", one)).distinct().toList();
+    topics.forEach(topic -> call.user().require(Permission.DESCRIBE_TOPIC, topic));
+    clients
+        .apply(call)
+        .awaitCaughtUp(describable(call, wait.group), topics, timeout(wait.timeoutMs));
     return state.get();
   }
 

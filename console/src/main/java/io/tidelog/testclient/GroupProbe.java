@@ -27,12 +27,19 @@ record GroupProbe(RunningBrokers brokers, String group, Wait deadline) {
   private static final String COMMIT_INTERVALS =
       " A consumer commits every 5 s (auto.commit.interval.ms), and Kafka Streams every 30 s (commit.interval.ms) by default.";
 
-  GroupFacts requireCaughtUp() throws NotYet, InterruptedException {
+  /**
+   * @param named topics that the group reads. Without any, a new topic may be its input or its
+   *     output, and only its next request for the metadata shows which.
+   */
+  GroupFacts requireCaughtUp(List<String> named) throws NotYet, InterruptedException {
     Report report = report();
     GroupFacts facts = report.facts();
     // During a rebalance, the facts can lack a topic that the group is about to read.
     if (!facts.members().isEmpty() && !facts.state().equals(STABLE)) {
       throw because(facts, "Its state is " + facts.state() + ".");
+    }
+    for (String topic : named) {
+      requireSubscribed(facts, topic);
     }
     if (facts.share()) {
       for (var one : shareOffsets(report).entrySet()) {
@@ -49,11 +56,25 @@ record GroupProbe(RunningBrokers brokers, String group, Wait deadline) {
     for (String topic : facts.topics()) {
       requireCaughtUp(facts, topic);
     }
-    Optional<String> lateTopic = new Sightings(queries()).lateTopic(facts);
-    if (lateTopic.isPresent()) {
-      throw because(facts, Escape.of(lateTopic.get()));
+    Optional<String> late = new Sightings(queries()).lateTopics(facts, _ -> named.isEmpty());
+    if (late.isPresent()) {
+      throw because(
+          facts,
+          Escape.of(
+              "%s If the group does not read it, give this wait the topics that it reads: %s."
+                  .formatted(late.get(), facts.topics())));
     }
     return facts;
+  }
+
+  private void requireSubscribed(GroupFacts facts, String topic) throws NotYet {
+    if (brokers.find(topic).isEmpty()) {
+      throw because(facts, brokers.unknownTopic(topic));
+    } else if (!facts.topics().contains(topic)) {
+      String late = new Sightings(queries()).lateTopics(facts, topic::equals).orElse("");
+      throw because(
+          facts, Escape.of("It does not read the topic %s. %s".formatted(topic, late).strip()));
+    }
   }
 
   private void requireCaughtUp(GroupFacts facts, String name) throws NotYet, InterruptedException {

@@ -137,11 +137,15 @@ public final class LocalClient {
                 () -> seen.ofClients(other -> !other.equals(topic)) + seen.ofGroups()));
   }
 
-  /** Waits until the group has committed past every record of its topics. */
-  public void awaitCaughtUp(String group, Duration timeout) {
+  /**
+   * Waits until the group has committed past every record of its topics.
+   *
+   * @param topics it must read these, and no other new topic holds the wait; may be empty
+   */
+  public void awaitCaughtUp(String group, List<String> topics, Duration timeout) {
     Wait wait = new Wait("group " + group + " to catch up", timeout);
     GroupProbe probe = new GroupProbe(brokers, group, wait);
-    wait.until(probe::requireCaughtUp, probe::background);
+    wait.until(() -> probe.requireCaughtUp(topics), probe::background);
   }
 
   /** Waits until the group is stable, and has a position in each partition. */
@@ -153,5 +157,12 @@ public final class LocalClient {
     Wait wait = new Wait("group " + group + " to get its partitions", timeout);
     GroupProbe probe = new GroupProbe(brokers, group, wait);
     wait.until(() -> probe.requireAssignment(members), probe::background);
+  }
+
+  /** What the brokers have seen of the clients and groups, for a test that has failed. */
+  public String report() {
+    Wait wait = new Wait("the clients and groups", Duration.ZERO);
+    Sightings seen = new Sightings(new BrokerQueries(brokers, wait));
+    return wait.until(() -> seen.ofClients(_ -> true) + seen.ofGroups()).strip();
   }
 }

@@ -12,13 +12,21 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +37,13 @@ import org.jspecify.annotations.Nullable;
  * missing topic out of its subscription. Until such a client asks again, its subscription is no
  * evidence that it ignores a new topic.
  *
- * <p>Only the topics to which the test has sent count. The others are usually the application's
- * output, and must not hold a wait until the client's next refresh. Thread-safe.
+ * <p>Consumers, producers and admin clients often share a client id. So a connection counts only
+ * once it has sent a request of a consumer. Thread-safe.
  */
 @NullMarked
 public final class MetadataWatch {
-  private static final int MAX_CLIENTS = 1_000;
+  private static final int MAX_VIEWS = 2_000;
+  private static final int MAX_CONNECTIONS = 10_000;
   private static final int MAX_MISSING_TOPICS = 1_000;
   private static final int MAX_NAME_CHARS = 249;
   private static final int ENTRY_BYTES = 100;
@@ -42,13 +51,16 @@ public final class MetadataWatch {
   /** How long a client may take from the metadata to its new subscription. */
   private static final long SUBSCRIBING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Set<Uuid> inputs = new HashSet<>();
-
   /**
-   * The client that has asked last is last. The facts of a group name no users, so the keys have
-   * none.
+   * @param caller without its user, because the facts of a group name none
+   * @param connection null for all connections of the caller's consumers
    */
-  private final Map<Caller, View> views = new LinkedHashMap<>();
+  private record Key(Caller caller, @Nullable String connection) {}
+
+  /** The one that has asked last is last. */
+  private final SequencedMap<Key, View> views = new LinkedHashMap<>();
+
+  private final SequencedSet<String> consumerConnections = new LinkedHashSet<>();
 
   /** The first listing of all topics that had each topic. So no client needs a set of them all. */
   private final Map<Uuid, Long> firstListings = new HashMap<>();
@@ -57,9 +69,6 @@ public final class MetadataWatch {
   private long bytes;
 
   private final class View {
-    /** Those that it has asked for by name since its last listing, and that this did not have. */
-    final Set<Uuid> seen = new HashSet<>();
-
     final Set<String> missing = new HashSet<>();
     final Map<Uuid, Long> foundNanos = new HashMap<>();
 
@@ -70,22 +79,24 @@ public final class MetadataWatch {
 
     boolean lacks(Topic topic) {
       return missing.contains(topic.name())
-          || (listing > 0
-              && listing < firstListings.getOrDefault(topic.id(), Long.MAX_VALUE)
-              && !seen.contains(topic.id()));
+          || (listing > 0 && listing < firstListings.getOrDefault(topic.id(), Long.MAX_VALUE));
+    }
+
+    void miss(String name) {
+      if (name.length() <= MAX_NAME_CHARS && missing.size() < MAX_MISSING_TOPICS) {
+        missingChars += missing.add(name) ? name.length() : 0;
+      }
     }
 
     void see(Topic topic) {
       if (lacks(topic)) {
         foundNanos.put(topic.id(), System.nanoTime());
-        seen.add(topic.id());
         missingChars -= missing.remove(topic.name()) ? topic.name().length() : 0;
       }
     }
 
     long bytes() {
-      return ENTRY_BYTES * (10L + seen.size() + missing.size() + foundNanos.size())
-          + 2 * missingChars;
+      return ENTRY_BYTES * (10L + missing.size() + foundNanos.size()) + 2 * missingChars;
     }
   }
 
@@ -99,30 +110,83 @@ public final class MetadataWatch {
 
       @Override
       public void dispatch(Request request, Responder responder) {
-        if (request.body() instanceof MetadataRequest metadata) {
-          asked(Caller.of(request).withUser(null), metadata.topics(), cache);
+        String connection = request.peer().connectionId();
+        // Version 0 cannot ask for the brokers alone, so old clients list all topics to connect.
+        if (request.body() instanceof MetadataRequest metadata && request.version() > 0) {
+          asked(Caller.of(request), connection, metadata.topics(), cache);
+        } else if (isOfConsumer(request)) {
+          consumed(Caller.of(request), connection);
         }
         dispatcher.dispatch(request, responder);
       }
     };
   }
 
+  private static boolean isOfConsumer(Request request) {
+    return switch (request.body()) {
+      case FindCoordinatorRequest find -> find.data().keyType() == CoordinatorType.GROUP.id();
+      case FetchRequest _, JoinGroupRequest _, ConsumerGroupHeartbeatRequest _ -> true;
+      case null, default -> false;
+    };
+  }
+
+  /** What this connection has asked for, and will ask for, counts from now on. */
+  synchronized void consumed(Caller caller, String connection) {
+    if (!consumerConnections.add(connection)) {
+      return;
+    } else if (consumerConnections.size() > MAX_CONNECTIONS) {
+      consumerConnections.removeFirst();
+    }
+    Key shared = new Key(caller.withUser(null), null);
+    View view = forget(shared);
+    View own = forget(new Key(shared.caller, connection));
+    if (view == null) {
+      view = own != null ? own : takeLatest(shared.caller);
+    } else if (own != null) {
+      view.listing = Math.max(view.listing, own.listing);
+      own.missing.forEach(view::miss);
+    }
+    keep(shared, view);
+  }
+
+  /** A consumer may use its first connection for nothing but the metadata. */
+  private View takeLatest(Caller caller) {
+    return views.sequencedKeySet().reversed().stream()
+        .filter(key -> key.caller.equals(caller))
+        .findFirst()
+        .map(this::forget)
+        .orElseGet(View::new);
+  }
+
   /**
    * @param names null for all topics
    */
   synchronized void asked(
-      Caller caller, @Nullable List<@Nullable String> names, MetadataCache cache) {
-    View view = Objects.requireNonNullElseGet(forget(caller), View::new);
+      Caller caller,
+      String connection,
+      @Nullable List<@Nullable String> names,
+      MetadataCache cache) {
+    boolean consumes = consumerConnections.contains(connection);
+    Key key = new Key(caller.withUser(null), consumes ? null : connection);
+    View view = Objects.requireNonNullElseGet(forget(key), View::new);
     if (names == null) {
       list(view, List.copyOf(cache.all()));
     } else {
       names.forEach(name -> askedFor(view, name, cache));
     }
     view.foundNanos.values().removeIf(nanos -> !isRecent(nanos));
-    views.put(caller, view);
+    keep(key, view);
+  }
+
+  private void keep(Key key, View view) {
+    views.put(key, view);
     bytes += view.bytes();
-    if (views.size() > MAX_CLIENTS) {
-      forget(views.keySet().iterator().next());
+    if (views.size() > MAX_VIEWS) {
+      forget(
+          views.keySet().stream()
+              .filter(one -> one.connection != null)
+              .findFirst()
+              .orElse(views.firstEntry().getKey()));
     }
     while (bytes > TestMemory.WATCH_BYTES) {
       forget(
@@ -131,8 +195,8 @@ public final class MetadataWatch {
     }
   }
 
-  private @Nullable View forget(Caller caller) {
-    View view = views.remove(caller);
+  private @Nullable View forget(Key key) {
+    View view = views.remove(key);
     bytes -= view == null ? 0 : view.bytes();
     return view;
   }
@@ -147,7 +211,6 @@ public final class MetadataWatch {
       firstListings.putIfAbsent(topic.id(), listings);
       view.see(topic);
     }
-    view.seen.clear();
     view.listing = listings;
   }
 
@@ -160,13 +223,14 @@ public final class MetadataWatch {
    * @param name null if the client has asked by id
    */
   private static void askedFor(View view, @Nullable String name, MetadataCache cache) {
-    Topic topic = name == null ? null : cache.find(name).orElse(null);
-    if (topic != null) {
+    if (name == null) {
+      return;
+    }
+    Topic topic = cache.find(name).orElse(null);
+    if (topic == null) {
+      view.miss(name);
+    } else if (view.missing.contains(name)) {
       view.see(topic);
-    } else if (name != null
-        && name.length() <= MAX_NAME_CHARS
-        && view.missing.size() < MAX_MISSING_TOPICS) {
-      view.missingChars += view.missing.add(name) ? name.length() : 0;
     }
   }
 
@@ -174,14 +238,8 @@ public final class MetadataWatch {
     return nanos != null && System.nanoTime() - nanos < SUBSCRIBING_NANOS;
   }
 
-  synchronized void sentTo(Topic topic) {
-    inputs.add(topic.id());
-  }
-
   synchronized boolean mayYetSubscribe(Caller member, Topic topic) {
-    View view = views.get(member.withUser(null));
-    return view != null
-        && inputs.contains(topic.id())
-        && (view.lacks(topic) || isRecent(view.foundNanos.get(topic.id())));
+    View view = views.get(new Key(member.withUser(null), null));
+    return view != null && (view.lacks(topic) || isRecent(view.foundNanos.get(topic.id())));
   }
 }

@@ -117,24 +117,33 @@ record Sightings(BrokerQueries queries) {
         + some(
             facts.partitions().stream().flatMap(part -> lateStart(part).stream()).toList(),
             "partition")
-        + lateTopic(facts).map(text -> line("  - ", text)).orElse("")
+        + lateTopics(facts, any -> true).map(text -> line("  - ", text)).orElse("")
         + explanation(facts);
   }
 
-  /**
-   * Describes a topic that a member may not have found yet. A topic that another client reads is
-   * taken to be meant for that client.
-   */
-  Optional<String> lateTopic(GroupFacts facts) throws NotYet, InterruptedException {
-    for (Topic topic : queries.brokers().newest().visibleTopics()) {
-      for (GroupFacts.Member member : facts.members()) {
-        if (queries.brokers().watch().mayYetSubscribe(member.caller(), topic)
-            && !facts.topics().contains(topic.name())
-            && queries.clients().stream().noneMatch(client -> client.hasRead(topic.name()))) {
-          return Optional.of(
-              "The %s may subscribe to the topic %s, but last looked for topics before it existed. Create the topic before the consumer starts, or lower its metadata.max.age.ms (5 min; in librdkafka, topic.metadata.refresh.interval.ms)."
-                  .formatted(member.caller(), topic.name()));
-        }
+  /** Describes the topics with records that a member may want, and has not found yet. */
+  Optional<String> lateTopics(GroupFacts facts, Predicate<String> counts) throws NotYet {
+    List<String> subscribed = facts.topics();
+    List<Topic> others = new ArrayList<>();
+    for (LocalBroker broker : queries.brokers().all()) {
+      broker.visibleTopics().stream()
+          .filter(topic -> !topic.isInternal() && counts.test(topic.name()))
+          .filter(topic -> !subscribed.contains(topic.name()) && hasRecords(topic))
+          .forEach(others::add);
+    }
+    for (GroupFacts.Member member : facts.members()) {
+      List<String> late =
+          others.stream()
+              .filter(topic -> queries.brokers().watch().mayYetSubscribe(member.caller(), topic))
+              .map(Topic::name)
+              .distinct()
+              .sorted()
+              .limit(MAX_SHOWN)
+              .toList();
+      if (!late.isEmpty()) {
+        return Optional.of(
+            "The %s may subscribe to the topic %s, but last looked for topics before it existed. Create the topic before the consumer starts, or lower its metadata.max.age.ms (5 min; in librdkafka, topic.metadata.refresh.interval.ms)."
+                .formatted(member.caller(), String.join(" or ", late)));
       }
     }
     return Optional.empty();

@@ -77,7 +77,6 @@ record TopicWriter(RunningBrokers brokers, String name, Wait deadline) {
     byte[] value = record.value();
     List<StoredRecord.Header> headers = record.headers();
     Topic topic = findOrCreate();
-    brokers.watch().sentTo(topic);
     int index = partitionOf(record, topic.partitionCount());
     Header[] encoded =
         headers.stream()

@@ -305,7 +305,21 @@ public final class EmbeddedTidelog implements AutoCloseable {
 
   /** Like {@link #awaitCaughtUp(String)}, with another timeout. */
   public void awaitCaughtUp(String group, Duration timeout) {
-    node.client().awaitCaughtUp(Objects.requireNonNull(group, "group"), timeout);
+    awaitCaughtUp(group, List.of(), timeout);
+  }
+
+  /**
+   * Like {@link #awaitCaughtUp(String)}, for a group that must read these topics. Other new topics,
+   * which a consumer with a pattern has not looked for yet, do not hold the wait.
+   */
+  public void awaitCaughtUp(String group, List<String> topics) {
+    awaitCaughtUp(group, topics, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #awaitCaughtUp(String, List)}, with another timeout. */
+  public void awaitCaughtUp(String group, List<String> topics, Duration timeout) {
+    node.client()
+        .awaitCaughtUp(Objects.requireNonNull(group, "group"), List.copyOf(topics), timeout);
   }
 
   /**

@@ -222,24 +222,36 @@ class AwaitGroupTest {
     }
   }
 
-  @Test
-  void a_pattern_waits_neither_for_new_output_nor_for_a_topic_that_it_has_seen() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void a_pattern_waits_for_a_new_topic_with_records_unless_its_topics_are_named(String protocol)
+      throws Exception {
     try (var broker = EmbeddedTidelog.builder().topic("orders").topic("audit").start();
-        var producer = Clients.producer(broker, "client.id", "service");
-        var member = member(broker.clientProperties(), "orders")) {
-      member.unsubscribe();
-      member.subscribe(Pattern.compile("orders.*"));
-      pollDuring(() -> broker.awaitAssignment("billing"), () -> member.poll(POLL));
-      member.commitSync();
+        var producer = Clients.producer(broker, "client.id", "shared")) {
+      Map<String, Object> settings = broker.clientProperties();
+      settings.putAll(Map.of("client.id", "shared", "group.protocol", protocol));
+      try (var member = member(settings, "orders")) {
+        member.unsubscribe();
+        member.subscribe(Pattern.compile("orders.*"));
+        pollDuring(() -> broker.awaitAssignment("billing"), () -> member.poll(POLL));
+        member.commitSync();
+        broker.send("audit", "for another application");
+        broker.createTopic("empty", 1);
+        broker.awaitCaughtUp("billing", Duration.ZERO);
 
-      producer.send(new ProducerRecord<>("invoices", "paid")).get();
-      broker.send("audit", "for another application");
-      broker.awaitCaughtUp("billing", Duration.ZERO);
+        producer.send(new ProducerRecord<>("other", "input or output")).get();
 
-      broker.send("other", "unread");
-      assertBehind(broker).hasMessageContaining("may subscribe to the topic other");
-      member.listTopics();
-      broker.awaitCaughtUp("billing");
+        assertBehind(broker)
+            .hasMessageContainingAll(
+                "may subscribe to the topic other", "the topics that it reads: [orders]");
+        broker.awaitCaughtUp("billing", List.of("orders"), Duration.ZERO);
+        assertThatThrownBy(() -> broker.awaitCaughtUp("billing", List.of("other"), Duration.ZERO))
+            .hasMessageContainingAll("does not read the topic other", "may subscribe");
+        assertThatThrownBy(() -> broker.awaitCaughtUp("billing", List.of("ordres"), Duration.ZERO))
+            .hasMessageContaining("did you mean orders?");
+        member.listTopics();
+        broker.awaitCaughtUp("billing");
+      }
     }
   }
 

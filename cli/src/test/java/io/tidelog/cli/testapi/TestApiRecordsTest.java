@@ -113,6 +113,9 @@ class TestApiRecordsTest {
           .contains("It has not committed an offset");
       consumer.commitSync();
       ok("/groups/await-caught-up", "{'group':'billing'}");
+      ok("/groups/await-caught-up", "{'group':'billing','topics':['orders']}");
+      assertThat(rejection(400, "/groups/await-caught-up", "{'group':'billing','topics':[null]}"))
+          .contains("topics");
     }
   }
 

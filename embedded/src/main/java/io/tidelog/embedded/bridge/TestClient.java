@@ -25,7 +25,7 @@ public interface TestClient {
   List<RecordData> awaitRecords(
       String topic, int count, Predicate<RecordData> condition, Duration timeout);
 
-  void awaitCaughtUp(String group, Duration timeout);
+  void awaitCaughtUp(String group, List<String> topics, Duration timeout);
 
   void awaitAssignment(String group, int members, Duration timeout);
 }

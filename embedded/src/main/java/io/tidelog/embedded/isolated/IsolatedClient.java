@@ -46,8 +46,8 @@ record IsolatedClient(LocalClient client) implements TestClient {
   }
 
   @Override
-  public void awaitCaughtUp(String group, Duration timeout) {
-    client.awaitCaughtUp(group, timeout);
+  public void awaitCaughtUp(String group, List<String> topics, Duration timeout) {
+    client.awaitCaughtUp(group, topics, timeout);
   }
 
   @Override
