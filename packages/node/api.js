@@ -4,12 +4,11 @@ const { AssertionError } = require('node:assert');
 const { spawn } = require('node:child_process');
 const { randomUUID } = require('node:crypto');
 const fs = require('node:fs');
-const http = require('node:http');
-const https = require('node:https');
 const { tmpdir } = require('node:os');
 const path = require('node:path');
 // Not the global functions, which a test may replace with fake timers.
 const { clearTimeout, setTimeout } = require('node:timers');
+const { MessageChannel, Worker } = require('node:worker_threads');
 const { findProgram } = require('./program.js');
 
 const LOG_BYTES = 8192;
@@ -20,33 +19,48 @@ const JAVA_HINT = IS_WINDOWS ? '. It needs Java 25 or later' : ''; // The other 
 
 class NoResponse extends Error {}
 
-/**
- * A POST with these fields, or a GET without any. It uses no proxy.
- * @param {URL} url
- * @param {string} route
- * @param {{ timeoutMs?: number, [name: string]: unknown }} [fields]
- * @returns {Promise<any>}
- */
-async function request(url, route, fields) {
-  const body = JSON.stringify(fields);
-  const timeout = RESPONSE_MS + Math.max(0, fields?.timeoutMs ?? 0);
-  const options = { method: fields ? 'POST' : 'GET', headers: { 'Content-Type': 'application/json' }, agent: false, timeout };
-  let response, result;
-  try {
-    /** @type {http.IncomingMessage} */
-    response = await new Promise((resolve, reject) => {
-      const call = (url.protocol === 'https:' ? https : http).request(url.href.replace(/\/$/, '') + route, options, resolve);
-      call.on('error', reject).on('timeout', () => call.destroy(new Error(`timeout after ${timeout} ms`))).end(body);
-    });
-    let text = '';
-    for await (const chunk of response.setEncoding('utf8')) text += chunk;
-    result = JSON.parse(text);
-  } catch (cause) {
-    throw new NoResponse(`No response from a test API at ${url.host} to ${route}: ${cause}`, { cause });
+/** Requests that pass by proxies and the HTTP mocks of a test. */
+class Client {
+  // Without this process's options and variables, which may preload a mock.
+  #worker = new Worker(path.join(__dirname, 'worker.js'), { execArgv: [], env: {} });
+  #end = 'the broker has been closed';
+
+  /** @param {URL} url */
+  constructor(url) {
+    this.url = url;
+    this.#worker.on('error', (error) => (this.#end = String(error))).unref();
   }
-  if (response.statusCode === 417) throw new AssertionError({ message: result.error });
-  if (response.statusCode >= 300) throw new Error(result.error);
-  return result;
+
+  /**
+   * A POST with these fields, or a GET without any.
+   * @param {string} route
+   * @param {{ timeoutMs?: number, [name: string]: unknown }} [fields]
+   * @returns {Promise<any>}
+   */
+  async request(route, fields) {
+    const body = JSON.stringify(fields);
+    const timeout = RESPONSE_MS + Math.max(0, fields?.timeoutMs ?? 0);
+    const { port1, port2: port } = new MessageChannel();
+    this.#worker.postMessage({ url: this.url.href.replace(/\/$/, '') + route, body, timeout, port }, [port]);
+    const { error, status, text } = await new Promise((resolve) => {
+      port1.on('message', resolve).on('close', () => resolve({ error: this.#end }));
+    });
+    port1.close();
+    let result;
+    try {
+      if (error) throw error;
+      result = JSON.parse(text);
+    } catch (cause) {
+      throw new NoResponse(`No response from a test API at ${this.url.host} to ${route}: ${cause}`, { cause });
+    }
+    if (status === 417) throw new AssertionError({ message: result.error });
+    if (status >= 300) throw new Error(result.error);
+    return result;
+  }
+
+  async close() {
+    await this.#worker.terminate();
+  }
 }
 
 /**
@@ -64,7 +78,8 @@ function within(ms, promise) {
 
 /**
  * @typedef {object} Server
- * @property {URL} url
+ * @property {Client} client
+ * @property {string[]} warnings Those of its startup.
  * @property {(withinMs: number) => Promise<Error | undefined>} death The error to throw if the process ends in this time.
  * @property {() => Promise<void>} release
  */
@@ -121,8 +136,11 @@ async function launch(args, timeoutMs) {
     await release();
     throw error;
   }
+  const startup = Buffer.alloc(fs.fstatSync(log).size);
+  fs.readSync(log, startup, { position: 0 });
   return {
-    url: new URL(address),
+    client: new Client(new URL(address)),
+    warnings: String(startup).match(/(?<=^\S+ \S+ WARN )(?!The test API is at).*/gm) ?? [],
     death: async (withinMs) => ((await within(withinMs, ended)) ? failure(`has died (${end})`) : undefined),
     release,
   };
@@ -137,16 +155,30 @@ function isRunning(pid) {
   }
 }
 
+/** @param {string} address */
+function parse(address) {
+  if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
+    throw new Error('Invalid URL of the test API: expected http://HOST:PORT or https://HOST:PORT.');
+  }
+  return new URL(address);
+}
+
+/**
+ * A running broker that others use too.
+ * @param {string} address
+ * @returns {Server}
+ */
+function share(address) {
+  return { client: new Client(parse(address)), warnings: [], death: async () => undefined, release: async () => {} };
+}
+
 /**
  * Reserves a running broker. Test runners run files in parallel, which would reset each other's data.
  * @param {string} address
  * @returns {Server}
  */
 function reserve(address) {
-  if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
-    throw new Error('Invalid URL of the test API: expected http://HOST:PORT or https://HOST:PORT.');
-  }
-  const url = new URL(address);
+  const url = parse(address);
   const lock = path.join(tmpdir(), `tidelog-${encodeURIComponent(url.host)}.lock`);
   try {
     fs.writeFileSync(lock, String(process.pid), { flag: 'wx' });
@@ -158,11 +190,12 @@ function reserve(address) {
     }
     throw new Error(
       `Another test file uses the broker at ${url.host}, or has not closed it (${lock} names its process).` +
-        ' Unset TIDELOG_TEST_API_URL, so that each file starts its own broker, or run one file at a time.',
+        ' Unset TIDELOG_TEST_API_URL, so that each file starts its own broker, or run one file at a time,' +
+        ' or share the broker with Tidelog.connect().',
       { cause },
     );
   }
-  return { url, death: async () => undefined, release: async () => fs.rmSync(lock, { force: true }) };
+  return { ...share(address), release: async () => fs.rmSync(lock, { force: true }) };
 }
 
-module.exports = { NoResponse, launch, request, reserve };
+module.exports = { NoResponse, launch, reserve, share };

@@ -54,6 +54,8 @@ declare class Tidelog {
     #private;
     /** The address for Kafka clients, as HOST:PORT. */
     bootstrapServers: string;
+    /** The address of the test API. Other processes find the broker if TIDELOG_TEST_API_URL has it. */
+    url: string;
     /**
      * Null without a registry.
      * @type {string | null}
@@ -70,13 +72,18 @@ declare class Tidelog {
      * Starts a broker on free ports, or resets the one that is given by its URL.
      * @param {Options} [options]
      */
-    static start({ settings, schemaRegistry, startTimeoutMs, url }?: Options): Promise<Tidelog>;
+    static start(options?: Options): Promise<Tidelog>;
+    /**
+     * Uses a running broker as it is, beside other test files. The result cannot reset it.
+     * @param {string} [url] Its test API. The default is TIDELOG_TEST_API_URL.
+     */
+    static connect(url?: string): Promise<Tidelog>;
     /**
      * Creates a topic, unless it exists with this number of partitions.
      * @param {string} name
      * @param {{ partitions?: number | undefined, configs?: Settings | undefined }} [options]
      */
-    createTopic(name: string, { partitions, configs }?: {
+    createTopic(name: string, { partitions, configs, ...others }?: {
         partitions?: number | undefined;
         configs?: Settings | undefined;
     }): Promise<void>;
@@ -85,7 +92,7 @@ declare class Tidelog {
      * @param {string} topic
      * @param {NewRecord} record
      */
-    send(topic: string, { value, key, headers, partition, timestampMs }: NewRecord): Promise<TopicRecord>;
+    send(topic: string, { value, key, headers, partition, timestampMs, ...others }: NewRecord): Promise<TopicRecord>;
     /**
      * The committed records, ordered by partition and then by offset.
      * @param {string} topic
@@ -99,16 +106,18 @@ declare class Tidelog {
      * @param {{ where?: ((record: TopicRecord) => boolean | null | undefined) | undefined, timeoutMs?: number | undefined }} [options]
      * @returns {Promise<TopicRecord[]>}
      */
-    awaitRecords(topic: string, count: number, { where, timeoutMs }?: {
+    awaitRecords(topic: string, count: number, { where, timeoutMs, ...others }?: {
         where?: ((record: TopicRecord) => boolean | null | undefined) | undefined;
         timeoutMs?: number | undefined;
     }): Promise<TopicRecord[]>;
     /**
      * Waits until a group has committed past every record of the topics that it reads.
      * @param {string} group
-     * @param {{ timeoutMs?: number | undefined }} [options]
+     * @param {{ topics?: string[] | undefined, timeoutMs?: number | undefined }} [options] With `topics` it must read these,
+     *   and other new topics do not hold the wait for a consumer with a pattern.
      */
-    awaitCaughtUp(group: string, { timeoutMs }?: {
+    awaitCaughtUp(group: string, { topics, timeoutMs, ...others }?: {
+        topics?: string[] | undefined;
         timeoutMs?: number | undefined;
     }): Promise<void>;
     /**
@@ -116,10 +125,12 @@ declare class Tidelog {
      * @param {string} group
      * @param {{ members?: number | undefined, timeoutMs?: number | undefined }} [options]
      */
-    awaitAssignment(group: string, { members, timeoutMs }?: {
+    awaitAssignment(group: string, { members, timeoutMs, ...others }?: {
         members?: number | undefined;
         timeoutMs?: number | undefined;
     }): Promise<void>;
+    /** What the broker has seen of the clients and groups, for the output of a failed test. */
+    report(): Promise<string>;
     /** The time on the broker's clock, as a record's timestamp. */
     nowMs(): Promise<number>;
     /**

@@ -62,10 +62,21 @@ function matches(where, record) {
   return result;
 }
 
+/**
+ * A misspelt option would change what a test checks.
+ * @param {object} others The options that remain after the known ones.
+ */
+function rejectUnknown(others) {
+  const [name] = Object.keys(others);
+  if (name) throw new TypeError(`Unknown option ${name}.`);
+}
+
 /** A broker. A wait lasts up to 60 seconds by default, and then rejects with an AssertionError that says why. */
 class Tidelog {
   /** The address for Kafka clients, as HOST:PORT. */
   bootstrapServers = '';
+  /** The address of the test API. Other processes find the broker if TIDELOG_TEST_API_URL has it. */
+  url = '';
   /**
    * Null without a registry.
    * @type {string | null}
@@ -74,6 +85,7 @@ class Tidelog {
   /** @readonly */
   faults = new Faults((route, fields) => this.#request(route, fields), {});
   #open;
+  #isShared = false;
   /** @type {api.Server | undefined} Absent after `close`, and once the broker's death has been reported. */
   #server;
 
@@ -89,29 +101,51 @@ class Tidelog {
    * Starts a broker on free ports, or resets the one that is given by its URL.
    * @param {Options} [options]
    */
-  static async start({ settings, schemaRegistry, startTimeoutMs = 600_000, url = process.env.TIDELOG_TEST_API_URL } = {}) {
+  static async start(options = {}) {
+    const { settings, schemaRegistry, startTimeoutMs = 600_000, url = process.env.TIDELOG_TEST_API_URL, ...others } = options;
+    rejectUnknown(others);
     const args = ['serve', '--temporary', '--listen', '127.0.0.1:0', '--test-api', '127.0.0.1:0'];
     if (schemaRegistry) args.push('--registry', '127.0.0.1:0');
     for (const [name, value] of Object.entries({ 'group.initial.rebalance.delay.ms': 0, ...settings })) {
       args.push('--set', `${name}=${value}`);
     }
     const tidelog = new Tidelog(async () => (url ? api.reserve(url) : api.launch(args, startTimeoutMs)));
-    tidelog.#server = await tidelog.#open();
-    try {
-      tidelog.#note(await tidelog.#request('/state'));
-      if (url) await tidelog.reset();
-    } catch (error) {
-      await tidelog.close();
-      throw error;
+    await tidelog.#begin(Boolean(url));
+    for (const warning of tidelog.#server?.warnings ?? []) {
+      if (Object.keys(settings ?? {}).some((name) => warning.includes(name))) process.emitWarning(warning, 'TidelogWarning');
     }
     return tidelog;
+  }
+
+  /**
+   * Uses a running broker as it is, beside other test files. The result cannot reset it.
+   * @param {string} [url] Its test API. The default is TIDELOG_TEST_API_URL.
+   */
+  static async connect(url = process.env.TIDELOG_TEST_API_URL) {
+    if (!url) throw new Error('TIDELOG_TEST_API_URL is not set. In the global setup, set it to the `url` of a started broker.');
+    const tidelog = new Tidelog(async () => api.share(url));
+    tidelog.#isShared = true;
+    await tidelog.#begin(false);
+    return tidelog;
+  }
+
+  /** @param {boolean} resets */
+  async #begin(resets) {
+    this.#server = await this.#open();
+    try {
+      this.#note(await this.#request('/state'));
+      if (resets) await this.reset();
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
   }
 
   /** @type {(route: string, fields?: Record<string, unknown>) => Promise<any>} */
   async #request(route, fields) {
     if (!this.#server) throw new Error('The broker has been closed, or has died.');
     try {
-      return await api.request(this.#server.url, route, fields);
+      return await this.#server.client.request(route, fields);
     } catch (error) {
       const death = error instanceof api.NoResponse && (await this.#server?.death(5000));
       if (death) await this.#release();
@@ -122,6 +156,7 @@ class Tidelog {
   /** @param {any} state */
   #note(state) {
     if (!state.bootstrapServers) throw new Error('The broker is too old: this package needs Tidelog 0.8 or later.');
+    this.url = this.#server?.client.url.href.replace(/\/$/, '') ?? '';
     this.bootstrapServers = state.bootstrapServers;
     this.schemaRegistryUrl = state.schemaRegistryUrl;
   }
@@ -129,7 +164,7 @@ class Tidelog {
   async #release() {
     const server = this.#server;
     this.#server = undefined;
-    await server?.release();
+    await Promise.all([server?.client.close(), server?.release()]);
   }
 
   /**
@@ -137,7 +172,8 @@ class Tidelog {
    * @param {string} name
    * @param {{ partitions?: number | undefined, configs?: Settings | undefined }} [options]
    */
-  async createTopic(name, { partitions = 1, configs = {} } = {}) {
+  async createTopic(name, { partitions = 1, configs = {}, ...others } = {}) {
+    rejectUnknown(others);
     const texts = Object.entries(configs).map(([config, value]) => [config, String(value)]);
     await this.#request('/topics', { name, partitions, configs: Object.fromEntries(texts) });
   }
@@ -147,7 +183,8 @@ class Tidelog {
    * @param {string} topic
    * @param {NewRecord} record
    */
-  async send(topic, { value, key = null, headers = [], partition, timestampMs }) {
+  async send(topic, { value, key = null, headers = [], partition, timestampMs, ...others }) {
+    if (!('offset' in others)) rejectUnknown(others); // A record that was read can be sent again.
     const list = Array.isArray(headers) ? headers : Object.entries(headers).map(([name, data]) => ({ key: name, value: data }));
     const encoded = list.map((header) => ({ key: header.key, value: encode(header.value) }));
     const fields = { topic, key: encode(key), value: encode(value), headers: encoded, partition, timestampMs };
@@ -170,7 +207,8 @@ class Tidelog {
    * @param {{ where?: ((record: TopicRecord) => boolean | null | undefined) | undefined, timeoutMs?: number | undefined }} [options]
    * @returns {Promise<TopicRecord[]>}
    */
-  async awaitRecords(topic, count, { where, timeoutMs = 60_000 } = {}) {
+  async awaitRecords(topic, count, { where, timeoutMs = 60_000, ...others } = {}) {
+    rejectUnknown(others);
     if (!where) return (await this.#request('/records/await', { topic, count, timeoutMs })).records.map(toRecord);
     const deadline = performance.now() + timeoutMs;
     let [leftMs, nextCount, reason] = [timeoutMs, Math.min(count, 1), 'More records are still arriving.'];
@@ -197,10 +235,12 @@ class Tidelog {
   /**
    * Waits until a group has committed past every record of the topics that it reads.
    * @param {string} group
-   * @param {{ timeoutMs?: number | undefined }} [options]
+   * @param {{ topics?: string[] | undefined, timeoutMs?: number | undefined }} [options] With `topics` it must read these,
+   *   and other new topics do not hold the wait for a consumer with a pattern.
    */
-  async awaitCaughtUp(group, { timeoutMs } = {}) {
-    await this.#request('/groups/await-caught-up', { group, timeoutMs });
+  async awaitCaughtUp(group, { topics, timeoutMs, ...others } = {}) {
+    rejectUnknown(others);
+    await this.#request('/groups/await-caught-up', { group, topics, timeoutMs });
   }
 
   /**
@@ -208,8 +248,14 @@ class Tidelog {
    * @param {string} group
    * @param {{ members?: number | undefined, timeoutMs?: number | undefined }} [options]
    */
-  async awaitAssignment(group, { members, timeoutMs } = {}) {
+  async awaitAssignment(group, { members, timeoutMs, ...others } = {}) {
+    rejectUnknown(others);
     await this.#request('/groups/await-assignment', { group, members, timeoutMs });
+  }
+
+  /** What the broker has seen of the clients and groups, for the output of a failed test. */
+  async report() {
+    return String((await this.#request('/report')).text);
   }
 
   /** The time on the broker's clock, as a record's timestamp. */
@@ -236,6 +282,7 @@ class Tidelog {
 
   /** Deletes all data and faults, and resets the clock. A broker whose death has been reported is replaced, on new ports. */
   async reset() {
+    if (this.#isShared) throw new Error('A reset would delete the data of other test files. Use Tidelog.start() in place of connect().');
     this.#server ??= await this.#open();
     this.#note(await this.#request('/reset', {}));
   }

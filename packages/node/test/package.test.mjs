@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -13,6 +14,7 @@ const REAL = process.env.TIDELOG_BIN;
 const EVERY_BYTE = Buffer.from(Array.from({ length: 256 }, (_, index) => index));
 const directory = fs.mkdtempSync(path.join(tmpdir(), 'package test '));
 const file = (name) => path.join(directory, name);
+const warnings = [];
 let tidelog;
 
 /** Replaces TIDELOG_BIN with a shell script, in which $REAL is the real program. */
@@ -22,9 +24,8 @@ function program(script) {
 }
 
 before(async () => {
-  // The wrapper keeps the broker's standard output, which has the URL.
-  program('"$REAL" "$@" | while read -r line; do echo "$line" >>output; echo "$line"; done');
-  tidelog = await Tidelog.start({ settings: { 'num.partitions': 2 }, schemaRegistry: true });
+  process.on('warning', (warning) => warnings.push(String(warning)));
+  tidelog = await Tidelog.start({ settings: { 'num.partitions': 2, 'log.retention.hour': 1 }, schemaRegistry: true });
 });
 
 beforeEach(() => tidelog.reset());
@@ -68,6 +69,39 @@ test('a timeout says what the broker saw', async () => {
   await assert.rejects(tidelog.awaitAssignment('nobody', { timeoutMs: 0 }), /AssertionError.*Waited .*nobody/);
 });
 
+test('a misspelt setting gets a warning, and a misspelt option an error', async () => {
+  assert.match(warnings.join('\n'), /^TidelogWarning: .*log.retention.hour; did you mean log.retention.hours\?$/);
+  await assert.rejects(Tidelog.start({ setings: {} }), /Unknown option setings/);
+  await assert.rejects(tidelog.createTopic('t', { partition: 2 }), /Unknown option partition/);
+  await assert.rejects(tidelog.send('t', { value: 'a', header: {} }), /Unknown option header/);
+  await assert.rejects(tidelog.awaitRecords('t', 1, { filter: () => false }), /Unknown option filter/);
+  await assert.rejects(tidelog.awaitCaughtUp('g', { topic: 't' }), /Unknown option topic/);
+  await assert.rejects(tidelog.awaitAssignment('g', { timeout: 1 }), /Unknown option timeout/);
+  await tidelog.send('copy', await tidelog.send('t', { value: 'a' }));
+  assert.match(await tidelog.report(), /The topic copy has records, and no client has read it/);
+});
+
+test('requests pass by the mocks of a test', async (t) => {
+  const blocked = () => assert.fail('The mock has seen a request.');
+  for (const [owner, name] of [[http, 'request'], [net.Socket.prototype, 'connect'], [globalThis, 'fetch']]) t.mock.method(owner, name, blocked);
+  t.mock.timers.enable();
+  assert.deepEqual([await tidelog.send('orders', { value: 'a' })], await tidelog.awaitRecords('orders', 1));
+});
+
+test('test files share the broker of a global setup, and cannot reset it', async () => {
+  await tidelog.send('orders', { value: 'of the setup' });
+  const first = await Tidelog.connect(tidelog.url);
+  const second = 'require("tidelog-testing").Tidelog.connect().then((broker) => broker.send("orders", { value: "b" }))';
+  execFileSync(process.execPath, ['-e', second], { env: { ...process.env, TIDELOG_TEST_API_URL: tidelog.url } });
+
+  await assert.rejects(first.reset(), /other test files/);
+  const interrupted = assert.rejects(first.awaitRecords('orders', 3), /has been closed/);
+  await first.close();
+  await interrupted;
+  assert.equal((await tidelog.records('orders')).length, 2);
+  await assert.rejects(Tidelog.connect(), /TIDELOG_TEST_API_URL is not set/);
+});
+
 test('a view counts only its faults', async () => {
   const { faults } = tidelog;
   await faults.forGroup('g').failNext('OffsetCommit', 2, 16);
@@ -95,7 +129,7 @@ test('the registry has its current URL after a reset', async () => {
 });
 
 test('a running broker is reset, and serves one test file at a time', async () => {
-  const [, url] = /The test API is at (\S+)/.exec(fs.readFileSync(file('output'), 'utf8'));
+  const { url } = tidelog;
   const start = ['-e', 'require("tidelog-testing").Tidelog.start()'];
   const options = { env: { ...process.env, TIDELOG_TEST_API_URL: url, TIDELOG_BIN: 'absent' }, stdio: 'pipe' };
   await tidelog.send('old', { value: 'record' });
@@ -114,7 +148,8 @@ test('without the program or Java, the error says how to get it', async () => {
   await assert.rejects(Tidelog.start(), /Cannot find the program absent.*dev dist.*TIDELOG_BIN/);
   process.env.TIDELOG_BIN = process.env.LAUNCHER_WITHOUT_JAVA;
   await assert.rejects(Tidelog.start(), /did not start \(exit code 3\).*with a Java runtime/s);
-  process.env.TIDELOG_BIN = file('output');
+  fs.writeFileSync(file('text'), '');
+  process.env.TIDELOG_BIN = file('text');
   await assert.rejects(Tidelog.start(), /did not start .*EACCES/);
 });
 

@@ -4,16 +4,25 @@ import base64
 import json
 import os
 import re
+import selectors
 import subprocess
 import sys
 import threading
+from contextlib import ExitStack, suppress
+from socket import SOCK_STREAM, getaddrinfo, socket  # Bound before a test can replace them.
 from typing import Any
-from urllib.parse import unquote, urlsplit
+from urllib.parse import SplitResult, unquote, urlsplit
 
 from ._program import find_program
 
 READY = re.compile(rb"^The test API is at (\S+)\r?\n", re.MULTILINE)
+WARNING = re.compile(r"^\S+ \S+ WARN (?!The test API is at)(.*?)\r?$", re.MULTILINE)
+BLOCKED_LOOP = (
+    "\nThis wait has blocked the test's event loop, so no other task could run."
+    " In an async test, write `await asyncio.to_thread(tidelog.await_records, topic, count)`, and likewise for each wait."
+)
 LOG_BYTES = 8192
+STARTUP_LOG_BYTES = 1 << 20
 RESPONSE_SECONDS = 120  # in addition to the timeout of a wait
 SHUTDOWN_SECONDS = 30
 JAVA_HINT = ". It needs Java 25 or later" if sys.platform == "win32" else ""  # The other launchers say so themselves.
@@ -23,36 +32,69 @@ class TidelogError(Exception):
     """The broker did not start, has died or has rejected a request."""
 
 
-def request(url: str, path: str, fields: dict[str, Any] | None) -> Any:
-    """A POST with the fields that are not None, or a GET without fields. It uses no proxy."""
-    __tracebackhide__ = True
-    import http.client  # Slow to import, and every run of pytest loads this module.
+def _exchange(url: SplitResult, message: bytes, timeout: float) -> tuple[int, Any]:
+    """Returns the status and the JSON of the response. Mocks replace the connections of http.client."""
+    import ssl  # These two are slow to import, and every run of pytest loads this module.
+    from http.client import HTTPException, HTTPResponse
 
+    is_secure = url.scheme == "https"
+    with ExitStack() as stack:
+        for family, kind, _, _, address in getaddrinfo(url.hostname, url.port or (443 if is_secure else 80), 0, SOCK_STREAM):
+            connection = stack.enter_context(socket(family, kind))
+            connection.settimeout(timeout)
+            if not (code := connection.connect_ex(address)):  # Mocks replace `connect`.
+                break
+        else:
+            raise OSError(code, os.strerror(code))
+        if is_secure:
+            secure = ssl.create_default_context().wrap_socket(connection, server_hostname=url.hostname)
+            connection = stack.enter_context(secure)
+        with suppress(BrokenPipeError, ConnectionResetError):  # A response can say that the body is too large.
+            connection.sendall(message)
+        with selectors.DefaultSelector() as selector:  # Under gevent, the service runs meanwhile.
+            selector.register(connection, selectors.EVENT_READ)
+            if not selector.select(timeout):
+                raise TimeoutError(f"timeout after {timeout:g} s")
+        try:
+            response = stack.enter_context(HTTPResponse(connection))
+            response.begin()
+            result = json.load(response)
+        except HTTPException as error:
+            raise OSError(repr(error)) from None
+    return response.status, result
+
+
+def request(url: str, path: str, fields: dict[str, Any] | None) -> Any:
+    """A POST with the fields that are not None, or a GET without fields. It passes by proxies and a test's mocks."""
+    __tracebackhide__ = True
     parts = urlsplit(url)
-    headers = {"Content-Type": "application/json"}
-    if parts.username is not None:
-        login = unquote(f"{parts.username}:{parts.password or ''}")
-        headers["Authorization"] = "Basic " + base64.b64encode(login.encode()).decode()
     address = parts.netloc.rpartition("@")[2]
     given = {name: value for name, value in (fields or {}).items() if value is not None}
-    method, body = ("GET", None) if fields is None else ("POST", json.dumps(given).encode())
-    kind = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
-    connection = kind(address, timeout=RESPONSE_SECONDS + max(0, given.get("timeoutMs", 0)) / 1000)
+    method, body = ("GET", "") if fields is None else ("POST", json.dumps(given))
+    head = [f"{method} {parts.path.rstrip('/')}{path} HTTP/1.1", f"Host: {address}"]
+    head += ["Content-Type: application/json", f"Content-Length: {len(body)}"]
+    if parts.username is not None:
+        login = unquote(f"{parts.username}:{parts.password or ''}")
+        head.append("Authorization: Basic " + base64.b64encode(login.encode()).decode())
+    timeout = RESPONSE_SECONDS + max(0, given.get("timeoutMs", 0)) / 1000
     try:
-        try:
-            connection.request(method, parts.path.rstrip("/") + path, body, headers)
-        except (BrokenPipeError, ConnectionResetError):
-            if connection.sock is None:  # Otherwise a response can say that the body is too large.
-                raise
-        response = connection.getresponse()
-        result = json.load(response)
-    except (OSError, ValueError, http.client.HTTPException) as error:
+        status, result = _exchange(parts, "\r\n".join([*head, "", body]).encode(), timeout)
+    except (OSError, ValueError) as error:
         raise ConnectionError(f"No response from a test API at {address} to {path}: {error!r}") from None
-    finally:
-        connection.close()
-    if response.status >= 300:
-        raise (AssertionError if response.status == 417 else TidelogError)(result.get("error", result))
+    if status == 417:
+        raise AssertionError(result["error"] + (BLOCKED_LOOP if _is_in_event_loop() else ""))
+    if status >= 300:
+        raise TidelogError(result.get("error", result))
     return result
+
+
+def _is_in_event_loop() -> bool:
+    import asyncio  # Slow to import.
+
+    try:
+        return bool(asyncio.get_running_loop())
+    except RuntimeError:
+        return False
 
 
 class Process:
@@ -61,6 +103,7 @@ class Process:
     def __init__(self, arguments: list[str], timeout: float) -> None:
         __tracebackhide__ = True
         self.url = ""
+        self.startup_warnings: list[str] = []
         self._log = b""
         self._owner = os.getpid()
         self._is_ready_or_ended = threading.Event()
@@ -98,14 +141,15 @@ class Process:
         with self._child.stdout as output:
             while chunk := output.read(65536):
                 text = self._log + chunk
-                self._log = text[-LOG_BYTES:]
+                self._log = text[-(LOG_BYTES if self.url else STARTUP_LOG_BYTES) :]
                 if not self.url and (ready := READY.search(text)):
+                    self.startup_warnings = WARNING.findall(text.decode(errors="replace"))
                     self.url = ready[1].decode()
                     self._is_ready_or_ended.set()
         self._is_ready_or_ended.set()
 
     def _failure(self, what: str) -> TidelogError:
-        return TidelogError(f"Tidelog {what}. The end of its log:\n{self._log.decode(errors='replace')}")
+        return TidelogError(f"Tidelog {what}. The end of its log:\n{self._log[-LOG_BYTES:].decode(errors='replace')}")
 
     def _close_input(self) -> None:
         assert self._child.stdin

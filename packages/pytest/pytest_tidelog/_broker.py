@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import time
+import warnings
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
@@ -79,7 +80,15 @@ class Tidelog:
         self._url = url or ""
         self._process = None if url else self._start()
         self.faults = Faults(self, {})
-        self._note(self._state())
+        try:
+            self._note(self._state())
+            # Other warnings are about the machine, and must not fail a run that treats warnings as errors.
+            for warning in self._process.startup_warnings if self._process else []:
+                if any(name in warning for name in settings or {}):
+                    warnings.warn(f"Tidelog: {warning}", stacklevel=2)
+        except BaseException:
+            self.close()
+            raise
 
     def _request(self, path: str, fields: dict[str, Any] | None) -> Any:
         try:
@@ -153,13 +162,21 @@ class Tidelog:
             f" expected {count}. The wait for the next record:\n{reason}"
         )
 
-    def await_caught_up(self, group: str, *, timeout: Duration = 60) -> None:
-        """Waits until a group has committed past every record of the topics that it reads."""
-        self._post("/groups/await-caught-up", group=group, timeoutMs=_ms(timeout))
+    def await_caught_up(self, group: str, *, topics: Iterable[str] = (), timeout: Duration = 60) -> None:
+        """Waits until a group has committed past every record of the topics that it reads.
+
+        With `topics` it must read these, and other new topics do not hold the wait for a consumer with a pattern.
+        """
+        names = [topics] if isinstance(topics, str) else list(topics)
+        self._post("/groups/await-caught-up", group=group, topics=names or None, timeoutMs=_ms(timeout))
 
     def await_assignment(self, group: str, members: int = 1, *, timeout: Duration = 60) -> None:
         """Waits until a group is stable and has positions, so that it gets every later record."""
         self._post("/groups/await-assignment", group=group, members=members, timeoutMs=_ms(timeout))
+
+    def report(self) -> str:
+        """What the broker has seen of the clients and groups. The fixtures add it to the output of a failed test."""
+        return str(self._request("/report", None)["text"])
 
     def now_ms(self) -> int:
         """The time on the broker's clock, as a record's timestamp."""

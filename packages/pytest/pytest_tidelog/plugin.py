@@ -1,7 +1,7 @@
 """The fixtures, the marker and the ini options. Nothing starts until a test asks for a fixture."""
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import ExitStack
 from typing import Any
 
@@ -15,11 +15,26 @@ __tracebackhide__ = True
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("tidelog_settings", "Tidelog's broker settings, one NAME=VALUE on each line", type="linelist")
     parser.addini("tidelog_schema_registry", "whether Tidelog serves a schema registry", type="bool", default=False)
-    parser.addini("tidelog_start_timeout", "the seconds that Tidelog may take to start", default="600")
+    # From version 9 on, pytest checks the types of TOML values. Before 8.4 it has no numbers.
+    number: Any = "float" if pytest.version_tuple >= (9,) else "string"
+    parser.addini("tidelog_start_timeout", "the seconds that Tidelog may take to start", type=number, default=600)
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "tidelog(settings=None, schema_registry=None): give the test its own broker")
+
+
+@pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+    report = (yield).get_result()
+    fixtures = getattr(item, "funcargs", None) or {}
+    broker = fixtures.get("tidelog") or fixtures.get("tidelog_session")
+    if report.failed and report.when == "call" and isinstance(broker, Tidelog):
+        try:
+            text = broker.report()
+        except (TidelogError, AssertionError) as error:
+            text = f"Unknown: {error}"
+        report.sections.append(("What Tidelog saw", text))
 
 
 def _start(

@@ -1,5 +1,6 @@
 """TestPackagesIT runs these tests on the installed wheel. Most run pytest again, as a user would."""
 
+import asyncio
 import os
 import select
 import signal
@@ -7,9 +8,11 @@ import socket
 import subprocess
 import sys
 import urllib.request
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from confluent_kafka import Consumer, Producer
 from pytest_tidelog import Tidelog, TidelogError
 
 pytest_plugins = ["pytester"]
@@ -69,6 +72,64 @@ def test_a_timeout_says_what_the_broker_saw(tidelog):
     for wait in (tidelog.await_caught_up, tidelog.await_assignment):
         with pytest.raises(AssertionError, match="Waited .*nobody"):
             wait("nobody", timeout=0)
+
+
+def test_a_wait_takes_the_topics_of_its_group(tidelog):
+    settings = {"bootstrap.servers": tidelog.bootstrap_servers, "auto.offset.reset": "earliest"}
+    tidelog.send("orders", "first")
+    with closing(Consumer({**settings, "group.id": "billing"})) as consumer:
+        consumer.subscribe(["^orders.*"])
+        consumer.commit(consumer.poll(60), asynchronous=False)
+        producer = Producer({"bootstrap.servers": tidelog.bootstrap_servers})  # It has the consumer's client id.
+        producer.produce("orders-eu", "second")
+        assert producer.flush(60) == 0
+        producer.list_topics(timeout=60)
+
+        with pytest.raises(AssertionError, match=r"subscribe to the topic orders-eu.*that it reads: \[orders]"):
+            tidelog.await_caught_up("billing", timeout=0)
+        with pytest.raises(AssertionError, match="does not read the topic orders-eu"):
+            tidelog.await_caught_up("billing", topics="orders-eu", timeout=0)
+        tidelog.await_caught_up("billing", topics=["orders"])
+
+
+def test_requests_pass_by_the_mocks_of_a_test(tidelog, monkeypatch):
+    def blocked(*arguments, **options):
+        pytest.fail("The mock has seen a request.")
+
+    # What vcrpy, pytest-recording, pytest-socket and HTTPretty replace.
+    for name in ("http.client.HTTPConnection", "socket.socket.connect", "socket.socket", "socket.getaddrinfo"):
+        monkeypatch.setattr(name, blocked)
+    assert [tidelog.send("orders", "a")] == tidelog.await_records("orders", 1)
+
+
+def test_an_async_test_waits_in_a_thread_and_a_blocked_loop_is_named(tidelog):
+    async def service():
+        tidelog.send("invoices", "paid")
+
+    async def scenario():
+        task = asyncio.create_task(service())
+        with pytest.raises(AssertionError, match="blocked the test's event loop.*asyncio.to_thread"):
+            tidelog.await_records("invoices", 1, where=bool, timeout=0)
+        assert len(await asyncio.to_thread(tidelog.await_records, "invoices", 1)) == 1
+        await task
+        with pytest.raises(AssertionError, match="(?s)^(?!.*event loop)"):
+            await asyncio.to_thread(tidelog.await_records, "invoices", 2, timeout=0)
+
+    asyncio.run(scenario())
+
+
+def test_a_run_shows_a_misspelt_setting_and_what_the_broker_saw_in_a_failed_test(pytester):
+    table = "tool.pytest" if pytest.version_tuple >= (9,) else "tool.pytest.ini_options"
+    pytester.makepyprojecttoml(f"[{table}]\ntidelog_settings = ['num.partition=3']\ntidelog_start_timeout = 600")
+    source = """
+        def test(tidelog):
+            tidelog.send("ordres", "a")
+            tidelog.pause()
+            assert False
+    """
+    result = run(pytester, source)
+    result.assert_outcomes(failed=1, warnings=1)
+    result.stdout.fnmatch_lines(["*What Tidelog saw*", "The topic ordres has records*", "*did you mean num.partitions?"])
 
 
 def test_a_view_counts_only_its_faults(tidelog):
