@@ -209,8 +209,11 @@ final class PartitionAppend implements Pipeline {
     offer.setClient(client);
     offer.setAwaited(promise != Promise.NOTHING);
     offer.setPipeline(this);
-    LogSettings.SchemaValidation parts = partition().settings().schemaValidation();
-    if (found.topic().name().equals(RegistrySpec.TOPIC)
+    LogSettings settings = partition().settings();
+    LogSettings.SchemaValidation parts = settings.schemaValidation();
+    // A restore turns compaction off while it produces, and must store every record.
+    if (settings.compacts()
+        && found.topic().name().equals(RegistrySpec.TOPIC)
         && features.find(SchemaIds.class).orElse(null) instanceof SchemaIds registry) {
       offer.setRule(registry.ruleForOwnTopic());
     } else if (parts != LogSettings.SchemaValidation.NONE) {

@@ -123,6 +123,16 @@ class RegistryTopicTest {
     assertWritable();
   }
 
+  @Test
+  void the_steps_of_a_restore_store_every_record() throws Exception {
+    startWithRegistry();
+    alter(CONFIGS, OpType.SET, "retention.ms", "-1");
+    alter(CONFIGS, OpType.SET, "cleanup.policy", "delete");
+    produce("stored earlier", "test");
+    alter(CONFIGS, OpType.SET, "cleanup.policy", "compact");
+    assertThatThrownBy(() -> produce("test", "test")).hasMessageContaining("not a registry record");
+  }
+
   private void assertExpires(ConfigResource resource, OpType type, String name, String value) {
     assertThatThrownBy(() -> alter(resource, type, name, value))
         .hasMessageContaining(
