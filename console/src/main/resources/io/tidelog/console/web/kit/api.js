@@ -24,6 +24,9 @@ export class ApiError extends Error {
 /** Dispatched on `window` when the server no longer accepts the session. */
 export const SESSION_ENDED = 'tidelog-session-ended'
 
+/** Dispatched on `window` when the user is logged in. */
+export const LOGGED_IN = 'tidelog-logged-in'
+
 /**
  * Fills each `:name` of a path, and puts the other values into the query. It leaves out empty ones.
  * @param {string} pattern
@@ -76,13 +79,19 @@ async function send(method, address, body, signal, ifUnanswered = UNKNOWN_OUTCOM
   const value = text && response.headers.get('Content-Type') === 'application/json' ? JSON.parse(text) : null
   if (response.ok) return value
   if (!value && GATEWAY_ERRORS.includes(response.status)) throw new ApiError(0, ifUnanswered)
-  if (response.status === 401 && address !== '/api/session') window.dispatchEvent(new Event(SESSION_ENDED))
+  if (response.status === 401 && address !== '/api/session') {
+    window.dispatchEvent(new Event(SESSION_ENDED))
+    if (ifUnanswered !== NO_RESPONSE) throw new ApiError(401, 'Your login had ended, so nothing was changed. Try again.')
+    // A read continues after the login, so that the page keeps its state.
+    await new Promise((resolve) => window.addEventListener(LOGGED_IN, resolve, { once: true }))
+    return send(method, address, body, signal, ifUnanswered)
+  }
   throw new ApiError(response.status, value?.error ?? `The request failed with status ${response.status}.`)
 }
 
 /** @typedef {(address: string, body?: unknown, signal?: AbortSignal) => Promise<any>} SendBody */
 
-/** Each method returns the JSON or the bytes of the response, or throws an ApiError. None waits without a limit. */
+/** Each method returns the JSON or the bytes of the response, or throws an ApiError. Only the wait for a new login has no limit. */
 export const api = {
   /** @type {(address: string, signal?: AbortSignal) => Promise<any>} */
   get: (address, signal) => send('GET', address, undefined, signal, NO_RESPONSE),

@@ -2,8 +2,8 @@
 
 import { useErrorBoundary } from 'preact/hooks'
 import {
-  Async, Button, Card, Empty, followLink, html, matchPath, Notice, Page, SESSION_ENDED, SessionContext, Toasts, useApi,
-  useLayoutEffect, useLocation, useRef
+  Async, Button, Card, Empty, followLink, html, LOGGED_IN, matchPath, Notice, Page, SESSION_ENDED, SessionContext, Toasts, useApi,
+  useLayoutEffect, useLocation, useRef, useState
 } from '../kit/index.js'
 import { keepFocus } from './focus.js'
 import { Login } from './login.js'
@@ -55,8 +55,8 @@ function findPage(routes, path) {
   return matches.sort((a, b) => Object.keys(a.params).length - Object.keys(b.params).length).at(0)
 }
 
-/** @param {{ routes: PageRoute[], session: import('../kit/index.js').Session, onLogout: () => void }} props */
-function Shell({ routes, session, onLogout }) {
+/** @param {{ routes: PageRoute[], session: import('../kit/index.js').Session, hidden: boolean, onLogout: () => void }} props */
+function Shell({ routes, session, hidden, onLogout }) {
   const { path } = useLocation()
   const main = useRef(/** @type {HTMLElement | null} */ (null))
   const shownPath = useRef(path)
@@ -78,7 +78,7 @@ function Shell({ routes, session, onLogout }) {
   const key = page ? `${page.route.component.name} ${JSON.stringify(page.params)}` : path
   return html`
     <${SessionContext.Provider} value=${session}>
-      <div class="shell">
+      <div class="shell" hidden=${hidden}>
         <a class="skip-link" href="#main" onClick=${skip}>Skip to the content</a>
         <${Sidebar} routes=${available} onLogout=${onLogout} />
         <main id="main" tabindex="-1" ref=${main}>
@@ -103,8 +103,22 @@ export function App({ routes }) {
     document.addEventListener('keydown', focusSearch)
     keepFocus()
   }, [])
+  // When a login ends by itself, its page stays hidden, so that the same user gets a draft back.
+  const [previous, setPrevious] = useState(/** @type {import('../kit/index.js').Session | null} */ (null))
+  useLayoutEffect(() => {
+    if (!session.last || session.last.needsLogin) return
+    setPrevious(session.last)
+    window.dispatchEvent(new Event(LOGGED_IN))
+  }, [session.last])
+  const onLogout = () => {
+    setPrevious(null)
+    session.reload()
+  }
   if (!session.last) return html`<main class="centered"><${Async} of=${session} /></main>`
-  return session.last.needsLogin
-    ? html`<${Login} methods=${session.last.methods} onLogin=${session.reload} />`
-    : html`<${Shell} routes=${routes} session=${session.last} onLogout=${session.reload} />`
+  const { needsLogin, methods } = session.last
+  const shown = needsLogin ? previous : session.last
+  return [
+    shown && html`<${Shell} key=${shown.user} routes=${routes} session=${shown} hidden=${needsLogin} onLogout=${onLogout} />`,
+    needsLogin && html`<${Login} methods=${methods} hasEnded=${previous !== null} onLogin=${session.reload} />`
+  ]
 }

@@ -1,4 +1,4 @@
-import { api, Button, ErrorNotice, Field, html, Segmented, useAction, useLayoutEffect, useRef, useState } from '../kit/index.js'
+import { api, Button, ErrorNotice, Field, html, Notice, Segmented, useAction, useLayoutEffect, useRef, useState } from '../kit/index.js'
 
 const METHODS = [
   { value: 'password', label: 'Password' },
@@ -7,18 +7,27 @@ const METHODS = [
 
 /**
  * Takes the place of every page until the user has logged in. The URL stays.
- * @param {{ methods: string[], onLogin: () => void }} props
+ * @param {{ methods: string[], hasEnded: boolean, onLogin: () => void }} props
  */
-export function Login({ methods, onLogin }) {
+export function Login({ methods, hasEnded, onLogin }) {
   const [method, setMethod] = useState(methods[0])
   const form = useRef(/** @type {HTMLFormElement | null} */ (null))
   const login = useAction(async (/** @type {FormData} */ fields) => {
-    await api.query('/api/session', Object.fromEntries(fields))
+    // A pasted token often has white space around it.
+    await api.query('/api/session', method === 'token' ? { token: String(fields.get('token')).trim() } : Object.fromEntries(fields))
     onLogin()
   })
   useLayoutEffect(() => {
+    // A modal dialog of the hidden page would block this form.
+    const dialogs = [...document.querySelectorAll('dialog')].filter((dialog) => dialog.open)
+    const { title } = document
+    dialogs.forEach((dialog) => dialog.close())
     document.title = 'Log in · Tidelog'
     form.current?.querySelector('input')?.focus()
+    return () => {
+      document.title = title
+      dialogs.filter((dialog) => dialog.isConnected).forEach((dialog) => dialog.showModal())
+    }
   }, [])
   /** @param {Event & { currentTarget: HTMLFormElement }} event */
   const submit = (event) => {
@@ -33,6 +42,7 @@ export function Login({ methods, onLogin }) {
           <h1>Log in to Tidelog</h1>
           <p class="muted">${methods.includes('password') ? 'Use the credentials of a Kafka client.' : 'Use the OAuth token of a Kafka client, or the token that tidelog console printed.'}</p>
         </header>
+        ${hasEnded && html`<${Notice}>Your login has ended. Log in again to continue where you were.<//>`}
         ${methods.length > 1 && html`<${Segmented} label="Log in with" options=${METHODS} value=${method} onChange=${setMethod} />`}
         ${method === 'password'
           ? html`
