@@ -28,6 +28,8 @@ final class LogOverviews {
   static final int SEGMENTS_PER_PAGE = 10;
   static final int MAX_BLOCKS = 48;
   private static final int MAX_REMOTE_BLOCKS = MAX_BLOCKS / 2;
+  private static final String TIERED =
+      " The topic is tiered, so this applies to the remote copy. After the upload, local.retention.ms and local.retention.bytes delete the local files.";
 
   /** The most states that the local segments of one log have. */
   private static final int LOCAL_STRETCHES = 5;
@@ -324,7 +326,7 @@ final class LogOverviews {
           state(index),
           segment.maxTimestamp(),
           rights.configs && answer.goesAtMs() != Verdict.NEVER ? answer.goesAtMs() : null,
-          rights.configs ? answer.why() : null,
+          rights.configs ? answer.why() + (log.settings().isTiered() ? TIERED : "") : null,
           files(segment));
     }
 

@@ -45,7 +45,7 @@ final class Chromium {
         "--disable-dev-shm-usage",
         "--disable-smooth-scrolling",
         "--hide-scrollbars",
-        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost");
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE 127.0.0.2, EXCLUDE localhost");
     if (System.getProperty("user.name").equals("root")) {
       options.addArguments("--no-sandbox"); // As root, Chromium does not start with it.
     }

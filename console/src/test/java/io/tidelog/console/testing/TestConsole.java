@@ -5,6 +5,7 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.faults.TestControls;
 import io.tidelog.registry.RegistryServer;
 import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
@@ -41,7 +42,7 @@ public final class TestConsole implements AutoCloseable {
   /** Starts a broker and its console. The settings win over the defaults for tests. */
   public static TestConsole start(Path dataDirectory, Map<String, String> settings)
       throws IOException {
-    return start(dataDirectory, settings, false);
+    return start(dataDirectory, settings, false, null);
   }
 
   /**
@@ -50,6 +51,12 @@ public final class TestConsole implements AutoCloseable {
    */
   public static TestConsole secured(Path dataDirectory, Map<String, String> settings)
       throws IOException {
+    return secured(dataDirectory, settings, null);
+  }
+
+  /** The same, with the clock and the disk of a run, unless that is null. */
+  public static TestConsole secured(
+      Path dataDirectory, Map<String, String> settings, TestControls.Run run) throws IOException {
     Map<String, String> all = new HashMap<>();
     all.put("listeners", "SASL_PLAINTEXT://127.0.0.1:0");
     all.put("sasl.enabled.mechanisms", "PLAIN");
@@ -61,10 +68,11 @@ public final class TestConsole implements AutoCloseable {
     all.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     all.put("super.users", "User:admin");
     all.putAll(settings);
-    return start(dataDirectory, all, true);
+    return start(dataDirectory, all, true, run);
   }
 
-  private static TestConsole start(Path dataDirectory, Map<String, String> given, boolean isSecured)
+  private static TestConsole start(
+      Path dataDirectory, Map<String, String> given, boolean isSecured, TestControls.Run run)
       throws IOException {
     Map<String, String> all = new HashMap<>();
     all.put("log.dirs", dataDirectory.toString());
@@ -77,7 +85,8 @@ public final class TestConsole implements AutoCloseable {
     all.putAll(given);
     BrokerSettings settings = BrokerSettings.of(TestDurability.applyTo(all));
     ConsoleSettings consoleSettings = new ConsoleSettings(settings);
-    Broker broker = Broker.start(settings);
+    Broker broker =
+        run == null ? Broker.start(settings) : Broker.start(settings, run.surroundings(), run);
     try {
       TestConsole started =
           new TestConsole(broker, Console.start(broker.internals(), consoleSettings), isSecured);

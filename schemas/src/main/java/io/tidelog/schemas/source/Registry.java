@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLEncoder;
@@ -262,18 +263,23 @@ public final class Registry implements SchemaSource {
       } catch (WithheldSchemaException e) {
         throw e;
       } catch (IOException | IllegalArgumentException e) {
-        String reason =
-            e.getClass() == IOException.class
-                ? e.getMessage()
-                : "cannot be reached (%s: %s)"
-                        .formatted(e.getClass().getSimpleName(), e.getMessage())
-                    + (e instanceof SSLHandshakeException
-                        ? "; check " + PREFIX + "ssl.truststore.location"
-                        : "");
-        failure = new IOException("the registry at " + addresses.get(index).url + " " + reason, e);
+        failure =
+            new IOException("the registry at " + addresses.get(index).url + " " + reasonOf(e), e);
       }
     }
     throw failure;
+  }
+
+  private static String reasonOf(Exception e) {
+    if (e.getClass() == IOException.class) {
+      return e.getMessage();
+    } else if (e instanceof SocketTimeoutException) {
+      return "did not respond in time (" + e.getMessage() + ")";
+    }
+    return "cannot be reached (%s: %s)".formatted(e.getClass().getSimpleName(), e.getMessage())
+        + (e instanceof SSLHandshakeException
+            ? "; check " + PREFIX + "ssl.truststore.location"
+            : "");
   }
 
   private Response send(Address address, String method, String path, JsonNode body, int timeoutMs)

@@ -128,7 +128,7 @@ export function LogPage({ params }) {
         actions=${log.readable && html`<${VerifyButton} verification=${verification} />`}
       >
         <${Timeline} log=${log} found=${trace?.offset ?? null} findings=${verification.status?.findings ?? []} onSelect=${onSelect} />
-        <${VerifyResult} partition=${params} verification=${verification} />
+        <${VerifyResult} partition=${params} verification=${verification} hasRemote=${log.remote !== null} />
       <//>
       ${log.readable
         ? html`<${LookupCard}

@@ -59,8 +59,8 @@ function FindingItem({ partition, finding }) {
   </li>`
 }
 
-/** @param {{ partition: Partition, status: VerifyStatus }} props */
-function Outcome({ partition, status }) {
+/** @param {{ partition: Partition, status: VerifyStatus, hasRemote: boolean }} props */
+function Outcome({ partition, status, hasRemote }) {
   const done = `${formatBytes(status.doneBytes)} of ${formatBytes(status.totalBytes)}`
   if (status.state === 'RUNNING') {
     const label = `${status.pass === 1 ? 'Verifying' : 'Confirming the findings'}: ${done}`
@@ -74,6 +74,7 @@ function Outcome({ partition, status }) {
   const worst = status.findings.at(0)?.severity
   return html`<${Notice} tone=${worst ? SEVERITY_TONES[worst] : 'good'} title=${worst ? plural(status.findingCount, 'finding') : 'No findings'}>
       ${`Read ${formatBytes(status.totalBytes)} in ${plural(status.segments, 'segment')}, with ${plural(status.batches, 'valid batch')}. `}
+      ${hasRemote && 'The remote segments were not read. '}
       ${status.findingCount > status.findings.length && `The worst ${status.findings.length} findings are shown.`}
     <//>
     ${worst &&
@@ -100,11 +101,11 @@ export function VerifyButton({ verification: { status, toggle } }) {
 
 /**
  * The progress or the findings of a verification.
- * @param {{ partition: Partition, verification: ReturnType<typeof useVerification> }} props
+ * @param {{ partition: Partition, verification: ReturnType<typeof useVerification>, hasRemote: boolean }} props
  */
-export function VerifyResult({ partition, verification: { status, toggle } }) {
+export function VerifyResult({ partition, verification: { status, toggle }, hasRemote }) {
   return html`<div class="stack verify">
     <${ErrorNotice} error=${toggle.error} />
-    ${status && status.state !== 'IDLE' && html`<${Outcome} partition=${partition} status=${status} />`}
+    ${status && status.state !== 'IDLE' && html`<${Outcome} partition=${partition} status=${status} hasRemote=${hasRemote} />`}
   </div>`
 }
