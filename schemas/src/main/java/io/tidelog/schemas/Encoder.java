@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tidelog.schemas.format.SchemaException;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /** Turns JSON into the bytes of a key or a value. It accepts the JSON that decoding produces. */
 public interface Encoder {
@@ -37,6 +39,11 @@ public interface Encoder {
   /** The kinds of JSON that a top-level field accepts; empty if that is not known. */
   default Set<JsonNodeType> formsOf(String field) throws SchemaException {
     return Set.of();
+  }
+
+  /** What a number counts in a top-level field that is a timestamp. */
+  default Optional<TimeUnit> timestampUnitOf(String field) {
+    return Optional.empty();
   }
 
   /** Whether a JSON array is one value. */

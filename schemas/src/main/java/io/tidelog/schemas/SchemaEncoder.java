@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /** Encodes with an Avro, Protobuf or JSON schema. */
 public final class SchemaEncoder implements Encoder {
@@ -62,6 +64,11 @@ public final class SchemaEncoder implements Encoder {
   @Override
   public Set<JsonNodeType> formsOf(String field) throws SchemaException {
     return schema.formsOf(field, message);
+  }
+
+  @Override
+  public Optional<TimeUnit> timestampUnitOf(String field) {
+    return schema.timestampUnitOf(field);
   }
 
   @Override

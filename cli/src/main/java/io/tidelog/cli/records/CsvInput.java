@@ -16,7 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -47,7 +49,7 @@ final class CsvInput implements RecordInput {
    *
    * @param separator null for the one that the header has
    * @param nullText a cell that stands for null, or null
-   * @param isRaw whether to accept short rows, and a header that looks like data
+   * @param isRaw whether to accept short rows, doubtful numbers, and a header that looks like data
    * @param leftOut receives the kind of each row that is not sent
    */
   record Rules(
@@ -60,8 +62,9 @@ final class CsvInput implements RecordInput {
 
   /**
    * @param forms what the schema accepts for it; empty without a schema
+   * @param unit what a number counts, if the field is a timestamp
    */
-  private record Column(String name, int index, Set<JsonNodeType> forms) {}
+  private record Column(String name, int index, Set<JsonNodeType> forms, Optional<TimeUnit> unit) {}
 
   CsvInput(String name, InputStream in, Rules rules, KeyAndTime keyAndTime) throws IOException {
     this.rows = new CsvRows(name, in, rules.text(), rules.separator(), rules.skippedLines());
@@ -130,7 +133,8 @@ final class CsvInput implements RecordInput {
       } else if (columns.containsKey(name) && !name.isEmpty()) {
         throw rows.invalid("names two columns \"%s\"".formatted(name));
       } else if (!name.isEmpty() || i == 0) { // pandas and R give their index no name.
-        columns.put(name, new Column(name, i, encoding.formsOf(name)));
+        columns.put(
+            name, new Column(name, i, encoding.formsOf(name), encoding.timestampUnitOf(name)));
       }
     }
   }
@@ -230,6 +234,7 @@ final class CsvInput implements RecordInput {
             "has %s in the field %s, which may mean %s (remove the point, or use --raw if it is a decimal point)"
                 .formatted(cell, column.name, cell.replace(".", "")));
       }
+      requirePlausibleTime(column, cell);
       return cell;
     } else if (forms.contains(JsonNodeType.BOOLEAN)
         && (cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false"))) {
@@ -239,6 +244,19 @@ final class CsvInput implements RecordInput {
         (forms.contains(JsonNodeType.OBJECT) && cell.startsWith("{"))
             || (forms.contains(JsonNodeType.ARRAY) && cell.startsWith("["));
     return isNested && isOneJsonValue(cell) ? cell : null;
+  }
+
+  /** Tables have 0 for an unknown time. */
+  private void requirePlausibleTime(Column column, String number) throws InvalidLineException {
+    if (column.unit.isPresent() && !rules.isRaw()) {
+      long count = (long) Double.parseDouble(number); // pandas writes 20240531.0.
+      Optional<String> doubt =
+          count == 0 ? Optional.empty() : EpochNumber.doubt(count, column.unit.get());
+      if (doubt.isPresent()) {
+        throw new InvalidLineException(
+            "has %s in the timestamp field %s, %s".formatted(number, column.name, doubt.get()));
+      }
+    }
   }
 
   private static boolean isOneJsonValue(String cell) throws IOException {

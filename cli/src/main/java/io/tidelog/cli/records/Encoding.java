@@ -5,7 +5,9 @@ import io.tidelog.schemas.Encoder;
 import io.tidelog.schemas.Schemas;
 import io.tidelog.schemas.format.SchemaException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Encodes keys and values with their schemas or number formats. A null, and a key or value with
@@ -29,6 +31,10 @@ record Encoding(Map<Side, Encoder> encoders) {
     } catch (SchemaException mismatch) {
       throw mismatch(Side.VALUE, mismatch);
     }
+  }
+
+  Optional<TimeUnit> timestampUnitOf(String field) {
+    return has(Side.VALUE) ? encoders.get(Side.VALUE).timestampUnitOf(field) : Optional.empty();
   }
 
   boolean takesArrays() {

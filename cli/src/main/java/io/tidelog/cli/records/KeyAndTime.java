@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.schemas.TypedTime;
 import java.io.IOException;
 import java.time.DateTimeException;
-import java.time.Instant;
 import java.time.ZoneId;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -16,15 +17,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keyField null to keep the record's key
  * @param timestampField null to keep its timestamp
- * @param isRaw whether to accept a number that is too small for milliseconds
+ * @param isRaw whether to accept a number that hardly means milliseconds
  */
 @NullMarked
 record KeyAndTime(
     @Nullable String keyField, @Nullable String timestampField, Encoding encoding, boolean isRaw) {
   private static final Pattern DIGITS = Pattern.compile("\\d{1,18}");
-
-  /** This is in 1973. Seconds, dates such as 20240531 and a spreadsheet's days are all below. */
-  private static final long MIN_MILLISECONDS = 100_000_000_000L;
 
   /** The fields of one value. */
   interface Fields {
@@ -57,11 +55,9 @@ record KeyAndTime(
       throw invalid("nothing", expected);
     } else if (DIGITS.matcher(text).matches()) {
       long timestamp = Long.parseLong(text);
-      if (timestamp < MIN_MILLISECONDS && !isRaw) {
-        throw invalid(
-            text,
-            "which as milliseconds is %s (--raw sends it as it is)"
-                .formatted(Instant.ofEpochMilli(timestamp)));
+      Optional<String> doubt = EpochNumber.doubt(timestamp, TimeUnit.MILLISECONDS);
+      if (doubt.isPresent() && !isRaw) {
+        throw invalid(text, doubt.get());
       }
       return timestamp;
     }

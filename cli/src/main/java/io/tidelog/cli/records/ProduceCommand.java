@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -75,6 +76,11 @@ public final class ProduceCommand implements Callable<Integer> {
   private Warnings warnings;
   private Encoding encoding;
   private Charset text;
+  private long startMs;
+  private boolean hasExpired;
+
+  /** The newest timestamp that was sent. */
+  private final Most newest = new Most();
 
   /** The encoded {@code --key}. */
   private byte[] key;
@@ -235,7 +241,7 @@ public final class ProduceCommand implements Callable<Integer> {
   /** The input has its own thread, because nothing can interrupt a read from a pipe. */
   private void loadUntilStopped(Sending sending, Progress progress, boolean isLive)
       throws InterruptedException {
-    long startMs = clock.millis();
+    startMs = clock.millis();
     CountDownLatch stopped = new CountDownLatch(1);
     FutureTask<Void> loading = new FutureTask<>(() -> load(sending, progress), null);
     stop.whenAsked(() -> {
@@ -265,17 +271,36 @@ public final class ProduceCommand implements Callable<Integer> {
   private void load(Sending sending, Progress progress) {
     encoding = schemas.open(topic, broker, clock);
     key = encodedKey(sending);
-    List<Demands> demands = new ArrayList<>();
+    Demands ofFiles = new Demands();
     for (Path file : files) {
       if (isRegular(file)) {
-        read(file, sending, in -> demands.add(rehearse(input(file, in, _ -> {}))));
+        read(file, sending, in -> rehearse(input(file, in, _ -> {}), ofFiles));
       }
     }
-    demands.forEach(demand -> demand.requireOf(sending));
+    ofFiles.requireOf(sending);
+    if (files.stream().allMatch(ProduceCommand::isRegular)) {
+      expiryOfAll(ofFiles.timestamps, sending)
+          .ifPresent(why -> {
+            throw sending.stopped(why);
+          });
+    }
     for (Path file : files) {
       read(file, sending, in -> send(file, checked(file, in, sending), sending, progress));
     }
     sending.flush();
+    expiryOfAll(newest, sending)
+        .ifPresent(why -> {
+          throw isTransaction
+              ? sending.stopped(why)
+              : CommandException.failed(why + "; all records were sent");
+        });
+  }
+
+  /** A copy may start with expired records, but needs a newer one that keeps their segment. */
+  private Optional<String> expiryOfAll(Most timestamps, Sending sending) {
+    return Optional.ofNullable(timestamps.place)
+        .flatMap(place -> sending.expiryOf(timestamps.value, startMs, place))
+        .map(why -> "the newest record, %s, %s".formatted(timestamps.place, why));
   }
 
   private void chooseFormat() {
@@ -294,6 +319,7 @@ public final class ProduceCommand implements Callable<Integer> {
           readsFields || (schemas.has(Side.VALUE) && nullText == null) ? "json-value" : "value";
     }
     csv = format.equals("csv");
+    json = format.equals("json");
     if (!List.of("value", "key-value", "json-value", "csv", "json").contains(format)) {
       throw CommandException.usage(
           "--format is \"" + format + "\", expected value, key-value, json-value, csv or json");
@@ -466,7 +492,9 @@ public final class ProduceCommand implements Callable<Integer> {
         partitions.add(record.partition(), place);
       }
       if (checksTimestamps()) {
-        timestamps.add(record.timestamp(), place);
+        timestamps.add(timestampOf(record), place);
+      }
+      if (checksTimestamps() && record.timestamp() != null) {
         negatedTimestamps.add(-record.timestamp(), place);
       }
       if (keyless == null && isKeyless(record)) {
@@ -481,9 +509,9 @@ public final class ProduceCommand implements Callable<Integer> {
       if (keyless != null) {
         sending.requireNoKeyNeeded(keyless);
       }
-      if (timestamps.place != null) {
-        sending.requireKept(timestamps.value, clock.millis(), timestamps.place);
-        sending.requireKept(-negatedTimestamps.value, clock.millis(), negatedTimestamps.place);
+      if (negatedTimestamps.place != null) {
+        requireKept(timestamps.value, timestamps.place, sending);
+        requireKept(-negatedTimestamps.value, negatedTimestamps.place, sending);
       }
       if (partitions.place != null) {
         sending.requirePartition((int) partitions.value, partitions.place);
@@ -505,8 +533,8 @@ public final class ProduceCommand implements Callable<Integer> {
   }
 
   /** Reads the records that have arrived, and sends none. */
-  private Demands rehearse(RecordInput input) throws IOException, InvalidLineException {
-    Demands demands = new Demands();
+  private Demands rehearse(RecordInput input, Demands demands)
+      throws IOException, InvalidLineException {
     try {
       for (Input record = input.next(); record != null; record = input.next()) {
         demands.add(record, input.place());
@@ -525,7 +553,7 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     Lookahead ahead = new Lookahead(in);
     try {
-      rehearse(input(file, ahead.start(), _ -> {})).requireOf(sending);
+      rehearse(input(file, ahead.start(), _ -> {}), new Demands()).requireOf(sending);
     } catch (Lookahead.EndException _) {
       return ahead.all();
     } catch (InvalidLineException invalid) {
@@ -540,6 +568,7 @@ public final class ProduceCommand implements Callable<Integer> {
   private void send(Path file, InputStream in, Sending sending, Progress progress)
       throws IOException, InvalidLineException {
     List<Header> headers = headerOptions.stream().map(ProduceCommand::header).toList();
+    boolean isChecked = isRegular(file);
     RecordInput input = input(file, in, kind -> leftOut.merge(kind, 1L, Long::sum));
     for (Input record = input.next(); record != null; record = input.next()) {
       if (keepsPartition(record)) {
@@ -549,7 +578,11 @@ public final class ProduceCommand implements Callable<Integer> {
         sending.requireNoKeyNeeded(input.place());
       }
       if (checksTimestamps()) {
-        sending.requireKept(record.timestamp(), clock.millis(), input.place());
+        newest.add(timestampOf(record), input.place());
+      }
+      // A record of a file must not expire between the check and its turn.
+      if (checksTimestamps() && record.timestamp() != null && !isChecked) {
+        requireKept(record.timestamp(), input.place(), sending);
       }
       sending.send(withOptions(record, headers), input.place());
       progress.at(sending.acknowledged());
@@ -560,9 +593,22 @@ public final class ProduceCommand implements Callable<Integer> {
     return record.key() == null && key == null;
   }
 
-  /** A copy is exempt: a live topic has records that are past its retention. */
   private boolean checksTimestamps() {
-    return timestampField != null && !isRaw;
+    return (timestampField != null || json) && !isRaw;
+  }
+
+  private long timestampOf(Input record) {
+    return record.timestamp() == null ? startMs : record.timestamp();
+  }
+
+  private void requireKept(long timestamp, Place place, Sending sending) {
+    sending.requireKept(timestamp, clock.millis(), json, place);
+    if (!hasExpired && sending.expiryOf(timestamp, startMs, place).isPresent()) {
+      hasExpired = true;
+      warnings.print(
+          "warning: %s is past the retention of %s, so it stays only as long as the newest record of its segment"
+              .formatted(place, topic));
+    }
   }
 
   private boolean keepsPartition(Input record) {

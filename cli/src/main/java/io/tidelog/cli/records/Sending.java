@@ -165,12 +165,30 @@ final class Sending implements AutoCloseable {
     }
   }
 
-  /** Rejects a timestamp with which the topic would not keep the record. */
-  void requireKept(long timestamp, long nowMs, Place place) {
-    Optional<String> objection = target(place).rules().objectionTo(timestamp, nowMs);
+  /**
+   * Rejects a timestamp with which the topic would not keep the record. A topic that this command
+   * has created keeps it instead, because nobody has chosen its retention.
+   */
+  void requireKept(long timestamp, long nowMs, boolean isCopy, Place place) {
+    if (target(place).isNew() && target.rules().isExpired(timestamp, nowMs)) {
+      try {
+        target = target.withoutExpiry(admin);
+      } catch (KafkaException e) {
+        String what = place + " is past the retention of " + topic + ", which could not be raised";
+        throw stopped(broker.failure(what, e).getMessage() + " (--raw sends it anyway)");
+      }
+      warnings.print(
+          "gave %s retention.ms=-1, because it would soon delete the old records".formatted(topic));
+    }
+    Optional<String> objection = target.rules().objectionTo(timestamp, nowMs, isCopy);
     if (objection.isPresent()) {
       throw stopped(place + " " + objection.get());
     }
+  }
+
+  /** Why the topic would delete a record with this timestamp, unless a newer one follows. */
+  Optional<String> expiryOf(long timestamp, long nowMs, Place place) {
+    return target(place).rules().expiryOf(timestamp, nowMs);
   }
 
   /**

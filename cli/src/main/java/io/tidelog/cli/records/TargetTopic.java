@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.IntSupplier;
+import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.KafkaException;
@@ -84,6 +85,14 @@ record TargetTopic(String name, int partitionCount, TopicRules rules, boolean is
   TargetTopic grownTo(int count, BrokerAdmin admin) {
     get(admin.admin().createPartitions(Map.of(name, NewPartitions.increaseTo(count))).all());
     return new TargetTopic(name, count, rules, isNew);
+  }
+
+  /** Turns off the retention by time. */
+  TargetTopic withoutExpiry(BrokerAdmin admin) {
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
+    AlterConfigOp change = new AlterConfigOp(TopicRules.NO_EXPIRY, AlterConfigOp.OpType.SET);
+    get(admin.admin().incrementalAlterConfigs(Map.of(topic, List.of(change))).all());
+    return new TargetTopic(name, partitionCount, rules.withoutExpiry(), isNew);
   }
 
   private static <T> T get(KafkaFuture<T> response) {

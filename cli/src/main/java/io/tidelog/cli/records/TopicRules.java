@@ -8,9 +8,11 @@ import static org.apache.kafka.common.config.TopicConfig.MESSAGE_TIMESTAMP_AFTER
 import static org.apache.kafka.common.config.TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG;
 import static org.apache.kafka.common.config.TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG;
 import static org.apache.kafka.common.config.TopicConfig.RETENTION_MS_CONFIG;
+import static org.apache.kafka.common.config.TopicConfig.SEGMENT_MS_CONFIG;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.jspecify.annotations.NullMarked;
@@ -18,11 +20,14 @@ import org.jspecify.annotations.NullMarked;
 /** Which records a topic takes and keeps. A config that the user may not read forbids nothing. */
 @NullMarked
 final class TopicRules {
+  static final ConfigEntry NO_EXPIRY = new ConfigEntry(RETENTION_MS_CONFIG, "-1");
+
   private final String topic;
   private final Config config;
   private final boolean needsKey;
   private final boolean replacesTimestamps;
   private final long retentionMs;
+  private final long segmentMs;
   private final long maxBehindMs;
   private final long maxAheadMs;
 
@@ -37,6 +42,7 @@ final class TopicRules {
     this.replacesTimestamps =
         value(MESSAGE_TIMESTAMP_TYPE_CONFIG).orElse("").equals("LogAppendTime");
     this.retentionMs = expiresByTimestamp ? limitMs(RETENTION_MS_CONFIG) : Long.MAX_VALUE;
+    this.segmentMs = limitMs(SEGMENT_MS_CONFIG);
     this.maxBehindMs = limitMs(MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG);
     this.maxAheadMs = limitMs(MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG);
   }
@@ -57,18 +63,41 @@ final class TopicRules {
     return needsKey;
   }
 
-  /** Why the topic would replace this timestamp, reject its record, or soon delete it. */
-  Optional<String> objectionTo(long timestamp, long nowMs) {
+  TopicRules withoutExpiry() {
+    Stream<ConfigEntry> others =
+        config.entries().stream().filter(entry -> !entry.name().equals(NO_EXPIRY.name()));
+    return new TopicRules(topic, new Config(Stream.concat(others, Stream.of(NO_EXPIRY)).toList()));
+  }
+
+  /** Whether only a newer record in the same segment would keep a record with this timestamp. */
+  boolean isExpired(long timestamp, long nowMs) {
+    return !replacesTimestamps && nowMs - timestamp > retentionMs;
+  }
+
+  /**
+   * Why the topic would replace this timestamp, reject its record, or soon delete it.
+   *
+   * @param isCopy whether to accept what a topic with the same configs can have. Its oldest segment
+   *     has expired records, and it has replaced the timestamps already.
+   */
+  Optional<String> objectionTo(long timestamp, long nowMs, boolean isCopy) {
     if (replacesTimestamps) {
-      return objection(timestamp, "replace", MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime");
+      return isCopy
+          ? Optional.empty()
+          : objection(timestamp, "replace", MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime");
     } else if (timestamp - nowMs > maxAheadMs) {
       return objection(timestamp, "reject", MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG, "MS");
     } else if (nowMs - timestamp > maxBehindMs) {
       return objection(timestamp, "reject", MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG, "MS");
-    } else if (nowMs - timestamp > retentionMs) {
-      return objection(timestamp, "treat as expired and delete", RETENTION_MS_CONFIG, "-1");
     }
-    return Optional.empty();
+    boolean maySurvive = isCopy && nowMs - timestamp <= (double) retentionMs + segmentMs;
+    return maySurvive ? Optional.empty() : expiryOf(timestamp, nowMs);
+  }
+
+  Optional<String> expiryOf(long timestamp, long nowMs) {
+    return isExpired(timestamp, nowMs)
+        ? objection(timestamp, "treat as expired and delete", NO_EXPIRY.name(), NO_EXPIRY.value())
+        : Optional.empty();
   }
 
   private Optional<String> objection(long timestamp, String effect, String name, String remedy) {

@@ -109,7 +109,7 @@ class CopiesTest {
 
   /** Writes a record whose timestamp is in 1970. */
   private void produceExpired(String topic) {
-    ok("{\"value\":\"old\",\"timestamp\":1000}\n", "produce " + topic + " --json @");
+    ok("{\"value\":\"old\",\"timestamp\":1000}\n", "produce " + topic + " --json --raw @");
   }
 
   private void awaitTwoRetentionPasses() {

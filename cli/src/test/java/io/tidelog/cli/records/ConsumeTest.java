@@ -247,7 +247,7 @@ class ConsumeTest {
   void a_template_prints_fields_and_keeps_other_braces() {
     cli.ok(
         "{\"value\":{\"items\":[{\"sku\":\"x\",\"size\":{\"kg\":1.50}}]},\"headers\":{\"a.b\":\"1\"},\"timestamp\":1717156800001}\n{\"value\":\"text\",\"timestamp\":0}",
-        "produce --json " + topic);
+        "produce --json --raw " + topic);
 
     assertThat(
             consume(

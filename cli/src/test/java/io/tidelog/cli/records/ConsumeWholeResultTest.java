@@ -104,7 +104,7 @@ class ConsumeWholeResultTest {
         Arrays.stream(seconds)
             .mapToObj(at -> "{\"value\":%d,\"timestamp\":%d}\n".formatted(at, at * 1000))
             .collect(joining()),
-        "produce --json " + topic);
+        "produce --json --raw " + topic);
   }
 
   private CompletableFuture<Integer> consumeInto(Gate gate, String options) {

@@ -193,6 +193,35 @@ class ProduceCsvTest {
     assertThat(consume("--template {timestamp}")).isEqualTo("1717156800000\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "timestamp-millis, 20240531, 1717156800000",
+    "timestamp-millis, 20240531.0, 0",
+    "timestamp-millis, 1717156800, -86400000",
+    "timestamp-millis, 20240531120000, 253402300799000",
+    "local-timestamp-millis, 1717156800000000, 1717156800000",
+    "timestamp-micros, 1717156800000, 1717156800000000",
+    "timestamp-nanos, 1717156800000000, 1717156800000000000"
+  })
+  void a_number_that_hardly_counts_the_unit_of_its_timestamp_sends_nothing(
+      String type, String doubtful, String plausible) throws IOException {
+    Path schema =
+        Files.writeString(
+            directory.resolve("o.avsc"),
+            """
+            {"type":"record","name":"O","fields":[
+              {"name":"at","type":["null",{"type":"long","logicalType":"%s"}]}]}
+            """
+                .formatted(type));
+    String options = "--csv --schema " + schema;
+
+    assertNothingSent(
+        produce("at\n" + doubtful, options),
+        "line 2 has " + doubtful + " in the timestamp field at");
+    assertThat(produce("at\n" + plausible, options).exitCode()).isZero();
+    assertThat(produce("at\n" + doubtful, options + " --raw").exitCode()).isZero();
+  }
+
   @Test
   void a_file_that_lacks_a_key_sends_nothing_to_a_compacted_topic() throws IOException {
     configure("cleanup.policy=compact");

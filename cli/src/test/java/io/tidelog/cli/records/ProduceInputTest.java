@@ -155,6 +155,7 @@ class ProduceInputTest {
 
   @Test
   void a_timestamp_in_seconds_is_rejected_unless_it_was_stored_that_way() {
+    cli.run("topics alter " + topic + " --config retention.ms=-1");
     String lines = "{\"value\":\"a\"}\n{\"value\":\"b\",\"timestamp\":1717156800}\n";
 
     assertNothingSent(produce(lines, "--json"), "line 2", "1970-01-20", "such as 1717156800000");
@@ -222,7 +223,7 @@ class ProduceInputTest {
         "{\"topic\":\"t\",\"partition\":0,\"offset\":0,\"tstype\":\"create\",\"ts\":1717156800000,\"broker\":1,"
             + "\"headers\":[\"a\",\"1\",\"b\",null],\"key\":\"k\",\"payload\":\"\\u0001\u00ff\"}\n";
 
-    assertThat(run("produce", line.getBytes(ISO_8859_1), "--json").err()).isEmpty();
+    assertThat(run("produce", line.getBytes(ISO_8859_1), "--json --raw").err()).isEmpty();
     assertThat(consume("--format text"))
         .endsWith(
             "timestamp=2024-05-31T12:00:00Z key=\"k\" value=0x01ff headers=[key=a value=\"1\", key=b value=null]\n");

@@ -8,6 +8,7 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.concurrent.TimeUnit;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 
@@ -64,8 +65,14 @@ final class AvroForms {
     return name.equals("date") || name.contains("time");
   }
 
+  static TimeUnit unit(String name) {
+    return name.endsWith("millis")
+        ? TimeUnit.MILLISECONDS
+        : name.endsWith("micros") ? TimeUnit.MICROSECONDS : TimeUnit.NANOSECONDS;
+  }
+
   private static long unitsPerSecond(String name) {
-    return name.endsWith("millis") ? 1000 : name.endsWith("micros") ? 1_000_000 : NANOS;
+    return NANOS / unit(name).toNanos(1);
   }
 
   /** In ISO 8601; null if the number is out of the type's range. */

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -193,6 +195,11 @@ final class AvroSchema extends Schema {
   @Override
   public Set<JsonNodeType> formsOf(String field, String message) {
     return FieldForms.OfAvro.field(root, field);
+  }
+
+  @Override
+  public Optional<TimeUnit> timestampUnitOf(String field) {
+    return FieldForms.OfAvro.timestampUnit(root, field);
   }
 
   @Override

@@ -18,7 +18,9 @@ import java.util.EnumSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.avro.Schema;
@@ -36,12 +38,23 @@ final class FieldForms {
     private OfAvro() {}
 
     static Set<JsonNodeType> field(Schema root, String name) {
-      return branches(root)
-          .filter(branch -> branch.getType() == Schema.Type.RECORD && branch.getField(name) != null)
-          .flatMap(record -> branches(record.getField(name).schema()))
+      return types(root, name)
           .flatMap(type ->
               isTimestamp(type) ? Stream.of(STRING, NUMBER) : Stream.of(AvroForms.form(type)))
           .collect(Collectors.toSet());
+    }
+
+    static Optional<TimeUnit> timestampUnit(Schema root, String name) {
+      return types(root, name)
+          .filter(OfAvro::isTimestamp)
+          .map(type -> AvroForms.unit(AvroForms.logicalName(type)))
+          .findFirst();
+    }
+
+    private static Stream<Schema> types(Schema root, String name) {
+      return branches(root)
+          .filter(branch -> branch.getType() == Schema.Type.RECORD && branch.getField(name) != null)
+          .flatMap(record -> branches(record.getField(name).schema()));
     }
 
     /** A number in the cell of a date is more likely 20240531 than a count of days. */

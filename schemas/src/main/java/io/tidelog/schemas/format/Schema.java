@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /** A parsed schema. The library of a type is loaded when its first schema is parsed. */
@@ -238,6 +239,11 @@ public abstract class Schema {
    * @param message the Protobuf message; null for the first
    */
   public abstract Set<JsonNodeType> formsOf(String field, String message) throws SchemaException;
+
+  /** What a number counts in a top-level field that is a timestamp. */
+  public Optional<TimeUnit> timestampUnitOf(String field) {
+    return Optional.empty();
+  }
 
   /**
    * Decodes the rest of the input.
