@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -142,18 +143,27 @@ final class Snapshot {
     disk.restrictLike(store.directories().getFirst(), target);
     SnapshotMarker marker = new SnapshotMarker(disk, target);
     marker.create();
-    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    for (Part part : left.values()) {
-      try {
-        copy(part, target.resolve(part.log.topicPartition().folderName()), buffer);
-      } catch (LogClosedException | NoSuchFileException e) {
-        Log.requireOpen(part.log);
-        throw e;
-      }
-      release(part);
-    }
+    copyLogs(target);
     writeCheckpoints(store.directories().get(0), target);
     marker.remove();
+  }
+
+  private void copyLogs(Path target) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    List<Path> copies = new ArrayList<>();
+    try (DeferredSyncs deferred = new DeferredSyncs(disk, target, left.size())) {
+      for (Part part : left.values()) {
+        copies.add(target.resolve(part.log.topicPartition().folderName()));
+        try {
+          copy(part, deferred, copies.getLast(), buffer);
+        } catch (LogClosedException | NoSuchFileException e) {
+          Log.requireOpen(part.log);
+          throw e;
+        }
+        release(part);
+      }
+      deferred.syncAll(copies, store.surroundings().platform());
+    }
   }
 
   private void release(Part part) {
@@ -162,9 +172,9 @@ final class Snapshot {
     onRelease.run();
   }
 
-  private void copy(Part part, Path copy, ByteBuffer buffer) throws IOException {
-    PartitionFolder.create(disk, copy);
-    part.records.copyTo(copy, buffer);
+  private void copy(Part part, Disk deferred, Path copy, ByteBuffer buffer) throws IOException {
+    PartitionFolder.create(deferred, copy);
+    part.records.copyTo(deferred, copy, buffer);
     LogView.Offsets offsets = part.records.offsets();
     if (part.writable.isPresent()) {
       part.writable.get().cursors(); // Throws if their file is corrupt.
@@ -173,7 +183,7 @@ final class Snapshot {
     for (long offset : part.cursors.values()) {
       BrokenInvariant.check(offset <= offsets.end(), "cursor <= end offset", offset, offsets.end());
     }
-    new StoredCursors(disk, copy).replace(part.cursors);
+    new StoredCursors(deferred, copy).replace(part.cursors);
     TopicPartition name = part.log.topicPartition();
     starts.put(name, offsets.start());
     ends.put(name, offsets.end());

@@ -12,17 +12,26 @@ import io.tidelog.storage.store.StoreEvents;
 import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.CountingDisk;
 import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.DiskCall.Kind;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A new log or a commit costs the same beside many others. */
 class ManyLogsTest {
+  private static final Set<Kind> SYNCS =
+      Set.of(Kind.SYNC, Kind.SYNC_DIRECTORY, Kind.SYNC_FILE_SYSTEM);
+
   private static LogDirectory open(Disk disk) throws IOException {
     SimClock clock = new SimClock();
     return LogDirectory.open(
@@ -46,6 +55,33 @@ class ManyLogsTest {
       }
       assertThat(new PendingTopics(disk, SimLibrary.DATA).read()).hasSize(directory.logs().size());
     }
+  }
+
+  /** What the directory itself needs is less than one sync for each of so many logs. */
+  @ParameterizedTest
+  @CsvSource({"true, 1, 1", "false, 7, 6"})
+  void the_syncs_for_each_log_stay_within_their_budget(
+      boolean hasSyncfs, int toCopy, int toClose) throws IOException {
+    int logs = 60;
+    AtomicInteger syncs = new AtomicInteger();
+    SimDisk disk = new SimDisk(1);
+    disk.failWhen(call -> {
+      syncs.addAndGet(SYNCS.contains(call.kind()) ? 1 : 0);
+      return false;
+    });
+    try (LogDirectory directory = open(hasSyncfs ? disk.withFileSystemSync() : disk)) {
+      for (int i = 0; i < logs; i++) {
+        directory.log("device" + i);
+      }
+      assertThat(syncs.getAndSet(0) / logs).isBetween(1, 4);
+      for (Log log : directory.logs()) {
+        directory.log(log.name(), LogOptions.defaults().fsync(false)).append("k", "v");
+      }
+      assertThat(syncs.getAndSet(0) / logs).isBetween(1, 2);
+      directory.snapshot(Path.of("/copy"));
+      assertThat(syncs.getAndSet(0) / logs).isBetween(1, toCopy);
+    }
+    assertThat(syncs.get() / logs).isBetween(1, toClose);
   }
 
   @Test

@@ -46,11 +46,13 @@ class SnapshotTest {
     return log;
   }
 
-  @Test
-  void a_power_cut_leaves_a_whole_snapshot_or_one_that_does_not_open() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void a_power_cut_leaves_a_whole_snapshot_or_one_that_does_not_open(boolean hasSyncfs)
+      throws Exception {
     CrashSweep.<Boolean>of(
             (disk, acknowledge) -> {
-              SimLibrary library = new SimLibrary(disk);
+              SimLibrary library = new SimLibrary(hasSyncfs ? disk.withFileSystemSync() : disk);
               library.open();
               fill(library, 3);
               library.directory.snapshot(COPY);

@@ -31,7 +31,6 @@ import org.jspecify.annotations.NullMarked;
 public final class LogSnapshot {
   private final PartitionLog log;
   private final LogHandle handle;
-  private final Disk disk;
   private final Predicate<Segment> wants = this::wants;
 
   private List<EpochEntry> epochs = List.of();
@@ -43,7 +42,6 @@ public final class LogSnapshot {
   private LogSnapshot(PartitionLog log) {
     this.log = log;
     this.handle = log.handle();
-    this.disk = handle.disk();
     this.view = log.view();
   }
 
@@ -84,24 +82,24 @@ public final class LogSnapshot {
   }
 
   /**
-   * Fills an empty directory durably.
+   * Fills an empty directory, as durably as the given disk syncs.
    *
    * @throws LogClosedException the log is closed or has failed
    */
-  public void copyTo(Path target, ByteBuffer buffer) throws IOException {
+  public void copyTo(Disk disk, Path target, ByteBuffer buffer) throws IOException {
     int last = view.segmentCount() - 1;
     for (int i = 0; i <= last; i++) {
       log.requireOpen();
-      copy(view.segment(i), view.publishedBytes(i), target, buffer);
+      copy(disk, view.segment(i), view.publishedBytes(i), target, buffer);
     }
-    reindexLast(target);
+    reindexLast(disk, target);
     new LeaderEpochCheckpoint(disk, target).write(epochs);
     FileCopy.copyOtherFiles(disk, log.directory(), target, buffer);
     disk.syncDirectory(target);
     log.requireOpen(); // Otherwise nothing has protected the files.
   }
 
-  private void copy(Segment segment, int sizeBytes, Path target, ByteBuffer buffer)
+  private void copy(Disk disk, Segment segment, int sizeBytes, Path target, ByteBuffer buffer)
       throws IOException {
     for (String suffix : SegmentFiles.OWN_SUFFIXES) {
       Path copy = SegmentFiles.path(target, segment.baseOffset(), suffix);
@@ -124,7 +122,7 @@ public final class LogSnapshot {
   }
 
   /** The original's index files lack buffered entries, and have those of later appends. */
-  private void reindexLast(Path target) throws IOException {
+  private void reindexLast(Disk disk, Path target) throws IOException {
     Segment.Setting setting =
         new Segment.Setting(
             disk,
