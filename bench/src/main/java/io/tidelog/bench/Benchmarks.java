@@ -155,7 +155,8 @@ public final class Benchmarks implements Callable<Integer> {
 
   @Command(description = "Commands on a small and a large input, beside kcat and Kafka's tools.")
   int commands(
-      @Parameters(paramLabel = "try|produce|consume|topics|short|files|routes") List<String> words)
+      @Parameters(paramLabel = "try|tenfold|produce|consume|topics|short|files|routes")
+          List<String> words)
       throws Exception {
     return CommandsBench.run(orNone(words));
   }

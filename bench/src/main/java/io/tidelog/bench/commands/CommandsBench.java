@@ -28,9 +28,9 @@ import java.util.stream.Stream;
  * peak of the largest process in the command line.
  */
 public final class CommandsBench {
-  private static final Figure WALL = besideTool("wall", "s");
-  private static final Figure CPU = besideTool("CPU", "s");
-  private static final Figure MEMORY = besideTool("peak memory", "MiB");
+  static final Figure WALL = besideTool("wall", "s");
+  static final Figure CPU = besideTool("CPU", "s");
+  static final Figure MEMORY = besideTool("peak memory", "MiB");
 
   /** As the log configuration of Kafka's scripts. */
   private static final String QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn";
@@ -69,22 +69,30 @@ public final class CommandsBench {
             "KAFKA_JARS=" + System.getProperty("java.class.path"));
   }
 
-  /** Measures the named loads, or all. With "try", it runs one pair of the small size. */
+  /**
+   * Measures the named loads, or all. With "try", it runs one pair of the small size, and with
+   * "tenfold" only Tidelog's side, on a large input and on ten times that.
+   */
   public static int run(List<String> words) throws Exception {
     boolean isTrial = words.contains("try");
-    List<String> names = words.stream().filter(word -> !word.equals("try")).toList();
+    List<String> names = words.stream().filter(word -> !word.matches("try|tenfold")).toList();
     List<String> known = CommandLoads.LOADS.stream().map(Load::name).distinct().toList();
     if (!known.containsAll(names)) {
       System.err.println("The loads are " + known);
       return 2;
     }
+    List<Load> loads =
+        CommandLoads.LOADS.stream()
+            .filter(load -> names.isEmpty() || names.contains(load.name()))
+            .toList();
+    if (words.contains("tenfold")) {
+      return Tenfold.run(loads);
+    }
     Plan plan = Plan.FULL.withMaxPairs(isTrial ? 1 : 3);
     Report report = Report.begin(Checkout.JAVA, "commands, " + plan.pairs() + " pairs");
-    for (Load load : CommandLoads.LOADS) {
-      if (names.isEmpty() || names.contains(load.name())) {
-        for (int size : isTrial ? load.sizes().subList(0, 1) : load.sizes()) {
-          measure(load, size, new Pairs(plan), report);
-        }
+    for (Load load : loads) {
+      for (int size : isTrial ? load.sizes().subList(0, 1) : load.sizes()) {
+        withInput(load.input(), size, bench -> bench.measure(load, size, new Pairs(plan), report));
       }
     }
     if (!isTrial) {
@@ -93,7 +101,12 @@ public final class CommandsBench {
     return report.isWhole() ? 0 : 1;
   }
 
-  private static void measure(Load load, int size, Pairs pairs, Report report) throws Exception {
+  interface Use {
+    void of(CommandsBench bench) throws Exception;
+  }
+
+  /** Starts a broker that has the input, for one use. */
+  static void withInput(CommandLoads.Input input, int size, Use use) throws Exception {
     int consolePort = Ports.free();
     List<String> options =
         List.of(
@@ -107,32 +120,36 @@ public final class CommandsBench {
         RunningServer broker = RunningServer.startNew(server, scratch.folder("broker"))) {
       CommandsBench bench = new CommandsBench(broker, scratch.folder("work"), consolePort, size);
       Inputs.awaitBroker(broker.port());
-      switch (load.input()) {
+      switch (input) {
         case RECORDS -> {
           Inputs.writeOrders(bench.work, size);
           bench.time("kcat -b $B -P -t orders -K '|' <keyed && tidelog topics create sink");
         }
         case TOPICS -> Inputs.createTopics(broker.port(), size);
       }
-      boolean hasAims = size == load.sizes().getLast();
-      for (Case one : load.cases()) {
-        String name = "%s, %,d".formatted(one.name(), size);
-        List<Figure> figures =
-            hasAims
-                ? List.of(WALL.atMost(one.maxRatio()), CPU, MEMORY.valueAtMost(one.maxMib()))
-                : List.of(WALL, CPU, MEMORY);
-        try {
-          pairs
-              .run(name, figures, () -> bench.time(one.ours()), () -> bench.time(one.theirs()))
-              .forEach(report::add);
-        } catch (IOException e) {
-          report.failed(name, e);
-        }
+      use.of(bench);
+    }
+  }
+
+  private void measure(Load load, int size, Pairs pairs, Report report) throws Exception {
+    boolean hasAims = size == load.sizes().getLast();
+    for (Case one : load.cases()) {
+      String name = "%s, %,d".formatted(one.name(), size);
+      List<Figure> figures =
+          hasAims
+              ? List.of(WALL.atMost(one.maxRatio()), CPU, MEMORY.valueAtMost(one.maxMib()))
+              : List.of(WALL, CPU, MEMORY);
+      try {
+        pairs
+            .run(name, figures, () -> time(one.ours()), () -> time(one.theirs()))
+            .forEach(report::add);
+      } catch (IOException e) {
+        report.failed(name, e);
       }
     }
   }
 
-  private Sample time(String line) throws IOException, InterruptedException {
+  Sample time(String line) throws IOException, InterruptedException {
     Path peak = work.resolve("peak");
     List<String> words = new ArrayList<>(List.of("env"));
     words.addAll(variables);
