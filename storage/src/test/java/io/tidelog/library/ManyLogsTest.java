@@ -60,8 +60,8 @@ class ManyLogsTest {
   /** What the directory itself needs is less than one sync for each of so many logs. */
   @ParameterizedTest
   @CsvSource({"true, 1, 1", "false, 7, 6"})
-  void the_syncs_for_each_log_stay_within_their_budget(
-      boolean hasSyncfs, int toCopy, int toClose) throws IOException {
+  void the_syncs_for_each_log_stay_within_their_budget(boolean hasSyncfs, int toCopy, int toClose)
+      throws IOException {
     int logs = 60;
     AtomicInteger syncs = new AtomicInteger();
     SimDisk disk = new SimDisk(1);
