@@ -22,14 +22,31 @@ record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
   /** Resolves all interrupted moves. */
   static void settle(Surroundings around, List<DataDirectory> directories) throws IOException {
     InterruptedMoves moves = new InterruptedMoves(around, directories);
+    boolean mayBeUnsynced = directories.size() > 1;
     for (DataDirectory directory : directories) {
       for (String name : around.disk().list(directory.path())) {
         Optional<PartitionFolder> folder = PartitionFolder.parse(name);
+        if (mayBeUnsynced && folder.filter(InterruptedMoves::isRenamedForMove).isPresent()) {
+          moves.syncRenames();
+          mayBeUnsynced = false;
+        }
         if (folder.isPresent() && folder.get().state() == PartitionFolder.State.FUTURE) {
           directory.found(folder.get());
           moves.settle(directory, name, folder.get().partition());
         }
       }
+    }
+  }
+
+  private static boolean isRenamedForMove(PartitionFolder folder) {
+    return folder.state() == PartitionFolder.State.FUTURE
+        || folder.state() == PartitionFolder.State.DELETED;
+  }
+
+  /** A killed process may have left either rename of a move unsynced. */
+  private void syncRenames() throws IOException {
+    for (DataDirectory directory : directories) {
+      around.disk().syncDirectory(directory.path());
     }
   }
 
@@ -47,9 +64,6 @@ record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
       }
     } else if (isInOne(PartitionFolder.deletedForm(name))) {
       Path live = copy.resolveSibling(liveName);
-      for (DataDirectory source : directories) {
-        disk.syncDirectory(source.path()); // A killed process may have left its rename unsynced.
-      }
       disk.rename(copy, live);
       disk.syncDirectory(copy.getParent());
       tell(live + " is now online: its interrupted move was completed");

@@ -3,6 +3,7 @@ package io.tidelog.storage.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.record.Compression;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
 import io.tidelog.storage.log.LogClosedException;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.producer.AppendSource;
@@ -52,6 +53,28 @@ class MovedPartitionCrashTest {
           assertThat(disk.isDirectory(TwoDirectories.SECOND.resolve("orders-0"))).isTrue();
         });
     assertThat(lastCut[0]).isGreaterThan(10);
+  }
+
+  @Test
+  void it_is_complete_after_a_kill_before_the_second_rename_is_synced_and_a_cut() throws Exception {
+    CrashSweep.<Long>of(
+            (disk, _) -> {
+              for (String name : disk.list(TwoDirectories.SECOND)) {
+                if (name.endsWith("-future")) {
+                  disk.rename(
+                      TwoDirectories.SECOND.resolve(name),
+                      TwoDirectories.SECOND.resolve("orders-0"));
+                }
+              }
+              TwoDirectories.open(disk, FSYNC).close();
+            })
+        .startingWith(disk -> {
+          leaveBetweenTheRenames(disk);
+          new CleanShutdownMarker(disk, TwoDirectories.FIRST).remove();
+          new CleanShutdownMarker(disk, TwoDirectories.SECOND).remove();
+        })
+        .seeds(3)
+        .afterEachCut(MovedPartitionCrashTest::check);
   }
 
   @Test
