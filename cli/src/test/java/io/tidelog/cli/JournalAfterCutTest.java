@@ -285,6 +285,21 @@ class JournalAfterCutTest {
   }
 
   @Test
+  void the_journal_waits_for_a_partition_on_a_volume_that_is_not_mounted() throws IOException {
+    cutPower();
+    Path volume = parent.resolve("volume");
+    Path unmounted = Files.move(data.resolve("orders-0"), parent.resolve("unmounted"));
+    Files.createSymbolicLink(data.resolve("orders-0"), volume);
+
+    assertThatThrownBy(this::start).hasMessageContaining("the journal has its last records");
+    assertThat(run("repair --apply DATA").exitCode()).isNotEqualTo(ExitCode.OK);
+
+    Files.move(unmounted, volume);
+    start().close();
+    assertThat(endOffline()).isEqualTo(end);
+  }
+
+  @Test
   void repair_changes_nothing_while_the_owner_of_the_journal_is_unknown() throws IOException {
     cutPower();
     Files.delete(data.resolve("meta.properties"));

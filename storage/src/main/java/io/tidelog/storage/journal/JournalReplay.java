@@ -193,6 +193,11 @@ public final class JournalReplay {
   private void apply(Place place, List<Batches> entries, Mode mode) throws IOException {
     Path folder = files.directory().resolve(place.partition().folderName());
     Path segment = SegmentFiles.path(folder, place.baseOffset(), SegmentFiles.LOG);
+    if (disk.exists(folder) && !disk.isDirectory(folder)) { // A link to an unmounted volume.
+      throw new IOException(
+          "%s is no directory, and the journal has its last records. Make it available again, or remove it to give them up"
+              .formatted(folder));
+    }
     if (!disk.exists(segment)) {
       withoutSegment.add(place.partition());
       return;
