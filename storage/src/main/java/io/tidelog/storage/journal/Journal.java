@@ -433,8 +433,7 @@ public final class Journal {
 
   @GuardedBy("writeLock")
   private void endLap() {
-    long spreadMs =
-        state == State.ON ? Math.min((host.elapsedMs() - lapBegunMs) / 2, MAX_SPREAD_MS) : 0;
+    long spreadMs = Math.min((host.elapsedMs() - lapBegunMs) / 2, MAX_SPREAD_MS);
     JournalWriter out = writer.orElseThrow();
     out.turn();
     lapBegunMs = host.elapsedMs();
@@ -451,7 +450,7 @@ public final class Journal {
     List<JournaledLog> logs = laps.previous().map(Laps.Lap::unsynced).orElse(List.of());
     int atOnce = state == State.FAILED ? FLUSHES_AFTER_FAILURE : FLUSHES_AT_ONCE;
     CompletableFuture<Void> _ =
-        LapFlush.run(host, logs, atOnce, spreadMs)
+        LapFlush.run(host, logs, atOnce, () -> state == State.ON ? spreadMs : 0)
             .thenAccept(isSynced -> inBackground(() -> freeLap(isSynced)));
   }
 

@@ -4,6 +4,7 @@ import io.tidelog.storage.runtime.Scheduler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,13 +16,13 @@ final class LapFlush {
   private final Journal.Host host;
   private final List<JournaledLog> logs;
   private final long begunMs;
-  private final long spreadMs;
+  private final LongSupplier spreadMs;
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger chains;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
   private volatile boolean hasFailed;
 
-  private LapFlush(Journal.Host host, List<JournaledLog> logs, int atOnce, long spreadMs) {
+  private LapFlush(Journal.Host host, List<JournaledLog> logs, int atOnce, LongSupplier spreadMs) {
     this.host = host;
     this.logs = logs;
     this.begunMs = host.elapsedMs();
@@ -31,7 +32,7 @@ final class LapFlush {
 
   /** Flushes every log, also after one has failed. The result says whether all have succeeded. */
   static CompletableFuture<Boolean> run(
-      Journal.Host host, List<JournaledLog> logs, int atOnce, long spreadMs) {
+      Journal.Host host, List<JournaledLog> logs, int atOnce, LongSupplier spreadMs) {
     LapFlush flush = new LapFlush(host, logs, atOnce, spreadMs);
     for (int i = 0; i < atOnce; i++) {
       flush.takeNext();
@@ -47,7 +48,7 @@ final class LapFlush {
       }
       return;
     }
-    long earlyMs = begunMs + spreadMs * index / logs.size() - host.elapsedMs();
+    long earlyMs = begunMs + spreadMs.getAsLong() * index / logs.size() - host.elapsedMs();
     if (earlyMs > 0) {
       host.scheduler().lane(Scheduler.Lane.TIMERS).after(earlyMs, () -> flush(logs.get(index)));
     } else {
