@@ -1,12 +1,14 @@
 package io.tidelog.storage.recovery;
 
 import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.loss.LostRanges;
 import io.tidelog.storage.scan.CorruptLogException;
 import io.tidelog.storage.scan.SoundWalk;
 import io.tidelog.storage.segment.Extent;
 import io.tidelog.storage.segment.Segment;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,13 +64,17 @@ final class MissingRanges {
    * Moves the recovery point past the offsets that the first segment stands in for. No crash left
    * that gap, so recovery must not end the log there.
    */
-  static KnownState afterMissingStart(Listing listing, KnownState known, LostRanges lost) {
+  static KnownState afterMissingStart(Listing listing, KnownState known, LostRanges lost)
+      throws IOException {
     Long second = listing.logs().isEmpty() ? null : listing.logs().higher(listing.logs().first());
     if (second == null || second <= known.recoveryPoint()) {
       return known;
     }
     OffsetRange missing = lost.missingAfter(second - 1);
-    return missing != null && missing.end() == second ? known.durableTo(second) : known;
+    Path first = SegmentFiles.path(listing.folder(), listing.logs().first(), SegmentFiles.LOG);
+    return missing != null && missing.end() == second && listing.disk().sizeBytes(first) == 0
+        ? known.durableTo(second)
+        : known;
   }
 
   /** By base offset. Call it before the segments are used, which rebuilds wrong indexes. */
