@@ -82,6 +82,6 @@ jobs:
         with:
           name: release-${{ inputs.version }}
           path: ${{ runner.temp }}/release
-      - run: sudo apt-get update && sudo apt-get install -y flit python3-pip python3-pytest
+      - run: sudo apt-get update && sudo apt-get install -y flit python3-pip python3-pytest python3-confluent-kafka
       - run: gpg --batch --import "$RUNNER_TEMP/release/KEYS.asc"
       - run: ./dev release check "$RUNNER_TEMP/release"

@@ -1,7 +1,11 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # the launcher's files share their variables
 # Names and creates the class archives that make startup fast. Needs set_options to have run.
 
-archive_mode=${TIDELOG_CLASS_ARCHIVES:-create}
+# Tests often start with an empty cache, as in CI, and would wait longer for the archives than they run.
+# They use a temporary broker, or a platform package for pip or npm.
+archive_mode=create
+if [[ " $* " == ' serve'*' --temporary '* || -e ${root:-.}/platform.json ]]; then archive_mode=use; fi
+archive_mode=${TIDELOG_CLASS_ARCHIVES:-$archive_mode}
 case $archive_mode in
   create | use | off) ;;
   *)

@@ -77,6 +77,24 @@ class PackageLauncherIT {
   }
 
   @Test
+  void a_temporary_broker_uses_archives_but_does_not_create_them() throws Exception {
+    assertThat(archiveOfServe("--temporary")).isEmpty();
+    assertThat(cache).doesNotExist();
+
+    Path created = archiveOfServe().orElseThrow();
+    assertThat(archiveOfServe("--temporary")).contains(created);
+  }
+
+  @Test
+  void a_platform_package_creates_archives_only_on_request() throws Exception {
+    Files.createFile(root.resolve("platform.json"));
+    assertThat(archiveOfServe()).isEmpty();
+
+    shell.set("TIDELOG_CLASS_ARCHIVES", "create");
+    assertThat(archiveOfServe()).isPresent();
+  }
+
+  @Test
   void only_a_node_of_a_cluster_gets_the_cluster_archive() throws Exception {
     String alone =
         Files.writeString(
