@@ -332,16 +332,16 @@ class RecordsBrowserTest {
     clients.sendNumbered("again", 1, 3);
     BROWSER.skipToText(TAIL_POLL, "tbody", "v2");
     assertThat(BROWSER.text("tbody")).contains("v0").doesNotContain("old record");
+    BROWSER.awaitText("The topic was deleted and created again");
 
+    BROWSER.open(console.url("/topics/again"));
+    BROWSER.awaitText("tbody", "v2");
     join(console.admin().deleteTopics(List.of("again")).all());
-    BROWSER.await(
-        "the page without its topic",
-        () ->
-            (Boolean)
-                BROWSER.script("fireTimers(5000); return !document.querySelector('.records-bar')"));
+    BROWSER.skipToText(TOPIC_POLL, "main", "does not exist");
     clients.createTopic("again", 1);
     clients.send("again", "k", "third record");
-    BROWSER.skipToText(TOPIC_POLL, "tbody", "third record");
+    BROWSER.skipToText(TOPIC_POLL, ".page-head", "1 offset ");
+    BROWSER.await("no old row", () -> !BROWSER.text(".card").contains("v2"));
   }
 
   @Test

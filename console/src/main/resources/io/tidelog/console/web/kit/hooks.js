@@ -87,8 +87,7 @@ export function useApi(address, { everyMs = 0, keep = false } = {}) {
         if (signal.aborted) return
         const error = /** @type {ApiError} */ (thrown)
         fail(error)
-        // What was deleted can be created again.
-        if (isFinal(error) && error.status !== 404) return
+        if (isFinal(error)) return
       }
       if (everyMs && !signal.aborted) timer = window.setTimeout(poll, everyMs)
     }

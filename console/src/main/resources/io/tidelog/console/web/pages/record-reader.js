@@ -97,8 +97,9 @@ async function tail(params, signal, setState, isPaused) {
  * @param {Params} params
  * @param {number} pageSize
  * @param {boolean} isTail
+ * @param {string | null} topicId a page is read again for a new topic of the same name; a tail notices that itself
  */
-export function useRecords(params, pageSize, isTail) {
+export function useRecords(params, pageSize, isTail, topicId) {
   const [state, setState] = useState(/** @type {State} */ ({ ...NOTHING, busy: true, skipped: 0 }))
   const running = useRef(/** @type {AbortController | null} */ (null))
   const [isPaused, setPaused] = useState(false)
@@ -123,7 +124,7 @@ export function useRecords(params, pageSize, isTail) {
   useEffect(() => {
     start(NOTHING)
     return () => running.current?.abort()
-  }, [JSON.stringify(params), pageSize, isTail])
+  }, [JSON.stringify(params), pageSize, isTail || topicId])
   useCaveat({ missing: state.missing })
 
   return {
@@ -132,8 +133,8 @@ export function useRecords(params, pageSize, isTail) {
     setPaused,
     reload: () => start(NOTHING),
     resume: () => {
-      const { topicId, records, cursor, head, passed, remaining, missing, undecoded } = state
-      start({ topicId, records, cursor, head, passed, remaining, missing, undecoded })
+      const { records, cursor, head, passed, remaining, missing, undecoded } = state
+      start({ topicId: state.topicId, records, cursor, head, passed, remaining, missing, undecoded })
     },
     cancel: () => {
       running.current?.abort()

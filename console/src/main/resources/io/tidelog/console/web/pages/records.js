@@ -61,7 +61,7 @@ export function Records({ topic, openDialog }) {
   const zone = time || filter || q ? (query.zone ?? ZONE) : null
   const filters = { topic: topic.name, partition, q, filter, zone, in: query.in, matchCase, committed, ...numbers }
   const params = isTail ? filters : { ...filters, order, offset, time }
-  const reader = useRecords(isTail ? params : { ...params, cursor }, PAGE_SIZE, isTail)
+  const reader = useRecords(isTail ? params : { ...params, cursor }, PAGE_SIZE, isTail, topic.id)
   const format = query.format ?? 'auto'
   /** @param {Record<string, string | null>} changes */
   const apply = (changes) => setQuery({ ...changes, cursor: null }, { push: true })
