@@ -212,9 +212,11 @@ final class PartitionAppend implements Pipeline {
     LogSettings settings = partition().settings();
     LogSettings.SchemaValidation parts = settings.schemaValidation();
     // A restore turns compaction off while it produces, and must store every record.
-    if (settings.compacts()
-        && found.topic().name().equals(RegistrySpec.TOPIC)
-        && features.find(SchemaIds.class).orElse(null) instanceof SchemaIds registry) {
+    SchemaIds registry =
+        settings.compacts() && found.topic().name().equals(RegistrySpec.TOPIC)
+            ? features.find(SchemaIds.class).orElse(null)
+            : null;
+    if (registry != null) {
       offer.setRule(registry.ruleForOwnTopic());
     } else if (parts != LogSettings.SchemaValidation.NONE) {
       offer.setRule(
