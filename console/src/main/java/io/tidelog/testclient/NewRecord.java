@@ -18,7 +18,19 @@ public record NewRecord(
     byte @Nullable [] key,
     byte @Nullable [] value,
     List<StoredRecord.Header> headers) {
-  public NewRecord {
-    headers = headers == null ? List.of() : headers;
+  /** Not compact, because the class file would then lack the annotations of the arrays. */
+  public NewRecord(
+      String topic,
+      @Nullable Integer partition,
+      @Nullable Long timestampMs,
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      List<StoredRecord.Header> headers) {
+    this.topic = topic;
+    this.partition = partition;
+    this.timestampMs = timestampMs;
+    this.key = key;
+    this.value = value;
+    this.headers = headers == null ? List.of() : headers;
   }
 }
