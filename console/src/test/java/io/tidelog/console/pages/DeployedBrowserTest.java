@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.WindowType;
 
 /**
  * The console of a node as it is deployed: with logins, TLS, a remote store and another registry.
@@ -209,6 +210,27 @@ class DeployedBrowserTest {
     BROWSER.awaitText("Not allowed");
     assertThat(BROWSER.all("dialog")).isEmpty();
     assertThat(BROWSER.driver().getPageSource()).doesNotContain("a long draft");
+  }
+
+  @Test
+  void a_logout_removes_the_records_from_the_other_tabs_too() {
+    BROWSER.expectError("401");
+    clients.createTopic("private", 1);
+    clients.send("private", "k", "a secret value");
+    open("/topics/private");
+    BROWSER.awaitText("tbody", "a secret value");
+    String first = BROWSER.driver().getWindowHandle();
+    BROWSER.driver().switchTo().newWindow(WindowType.TAB);
+    try {
+      BROWSER.open(console.url("/topics"));
+      BROWSER.clickText("Log out");
+      BROWSER.find(".login");
+    } finally {
+      BROWSER.driver().close();
+      BROWSER.driver().switchTo().window(first);
+    }
+    BROWSER.find(".login");
+    assertThat(BROWSER.driver().getPageSource()).doesNotContain("a secret value");
   }
 
   private static void expireLogin() {

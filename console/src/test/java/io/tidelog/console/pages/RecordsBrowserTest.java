@@ -158,6 +158,28 @@ class RecordsBrowserTest {
   }
 
   @Test
+  void a_download_and_its_page_outlast_an_exceeded_quota() {
+    clients.createTopic("metered", 1);
+    clients.sendNumbered("metered", 1, 3);
+    BROWSER.open(console.url("/topics/metered"));
+    BROWSER.awaitText("tbody", "v2");
+    BROWSER.clickText("Download");
+    BROWSER.script(
+        """
+        const realFetch = fetch
+        window.isOver = true
+        HTMLAnchorElement.prototype.click = () => {}
+        window.fetch = async (url, init) => isOver
+            ? Response.json({ error: 'Over its quota.' }, { status: 429, headers: { 'Retry-After': '1' } })
+            : realFetch(url, init)
+        """);
+    BROWSER.clickText("Save");
+    BROWSER.skipToText(TOPIC_POLL, ".stale-notice", "Over its quota.");
+    BROWSER.script("isOver = false");
+    BROWSER.skipToText(TAIL_POLL, ".toast.tone-good", "Downloaded 3 records.");
+  }
+
+  @Test
   @Tag("long")
   void a_download_has_large_keys_and_values_whole_and_names_what_it_lacks() throws IOException {
     byte[] binary = new byte[(2 << 20) + 1];

@@ -14,10 +14,12 @@ export class ApiError extends Error {
   /**
    * @param {number} status 0 if there was no response
    * @param {string} message
+   * @param {number} [retryAfterMs] when the server accepts the request again
    */
-  constructor(status, message) {
+  constructor(status, message, retryAfterMs = 0) {
     super(message)
     this.status = status
+    this.retryAfterMs = retryAfterMs
   }
 }
 
@@ -86,15 +88,34 @@ async function send(method, address, body, signal, ifUnanswered = UNKNOWN_OUTCOM
     await new Promise((resolve) => window.addEventListener(LOGGED_IN, resolve, { once: true }))
     return send(method, address, body, signal, ifUnanswered)
   }
-  throw new ApiError(response.status, value?.error ?? `The request failed with status ${response.status}.`)
+  const retryAfterMs = Number(response.headers.get('Retry-After')) * 1000
+  throw new ApiError(response.status, value?.error ?? `The request failed with status ${response.status}.`, retryAfterMs)
+}
+
+/**
+ * A GET that a quota delays, as it delays a consumer. Otherwise a long search or download could never finish.
+ * @param {string} address
+ * @param {AbortSignal} signal
+ */
+async function read(address, signal) {
+  for (;;) {
+    try {
+      return await send('GET', address, undefined, signal, NO_RESPONSE)
+    } catch (error) {
+      const { status, retryAfterMs } = /** @type {ApiError} */ (error)
+      if (status !== 429 || !(retryAfterMs > 0 && retryAfterMs <= TIMEOUT_MS)) throw error
+      await new Promise((resolve) => setTimeout(resolve, retryAfterMs))
+    }
+  }
 }
 
 /** @typedef {(address: string, body?: unknown, signal?: AbortSignal) => Promise<any>} SendBody */
 
-/** Each method returns the JSON or the bytes of the response, or throws an ApiError. Only the wait for a new login has no limit. */
+/** Each method returns the JSON or the bytes of the response, or throws an ApiError. Only the waits for a new login and for a quota have no limit. */
 export const api = {
   /** @type {(address: string, signal?: AbortSignal) => Promise<any>} */
   get: (address, signal) => send('GET', address, undefined, signal, NO_RESPONSE),
+  read,
   /** A POST that is safe to repeat. @type {SendBody} */
   query: (address, body, signal) => send('POST', address, body, signal, NO_RESPONSE),
   /** @type {SendBody} */

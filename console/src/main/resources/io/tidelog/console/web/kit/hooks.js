@@ -107,10 +107,10 @@ export function useApi(address, { everyMs = 0, keep = false } = {}) {
 
 /**
  * After most 4xx the old data is forbidden, and asking again would not help. What was deleted stays as stale data,
- * with the dialogs that are open in it, and may be created again.
+ * with the dialogs that are open in it, and may be created again. An exceeded quota passes.
  * @param {ApiError} error
  */
-const isFinal = ({ status }) => status >= 400 && status < 500 && status !== 404
+const isFinal = ({ status }) => status >= 400 && status < 500 && status !== 404 && status !== 429
 
 /**
  * Tracks an action that the user starts. `run` never throws, and does nothing while one is running.

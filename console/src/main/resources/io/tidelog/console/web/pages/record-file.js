@@ -80,7 +80,7 @@ async function loadWhole(topic, entry, signal) {
   for (const part of /** @type {const} */ (['key', 'value'])) {
     const payload = 'key' in entry && entry[part]
     if (payload && payload.truncated) {
-      const bytes = await api.get(url('/api/topics/:topic/raw', { topic, partition: entry.partition, offset: entry.offset, part }), signal)
+      const bytes = await api.read(url('/api/topics/:topic/raw', { topic, partition: entry.partition, offset: entry.offset, part }), signal)
       const text = payload.text === undefined ? undefined : utf8(bytes)
       Object.assign(payload, { text, base64: text === undefined ? base64(bytes) : undefined, truncated: false })
     }

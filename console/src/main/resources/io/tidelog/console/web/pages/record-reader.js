@@ -22,7 +22,7 @@ export const MAX_PAYLOAD_BYTES = 2 * 1024 * 1024
 const NOTHING = { records: [], passed: 0, remaining: 0, missing: [] }
 
 /** @param {Params} params @param {AbortSignal} signal @returns {Promise<RecordPage>} */
-export const readPage = (params, signal) => api.get(url('/api/topics/:topic/records', params), signal)
+export const readPage = (params, signal) => api.read(url('/api/topics/:topic/records', params), signal)
 
 /**
  * Requests pages until there are enough records or none is left. `onPage` ends it early by returning false.

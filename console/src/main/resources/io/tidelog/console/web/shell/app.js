@@ -11,6 +11,9 @@ import { Sidebar } from './sidebar.js'
 
 /** @typedef {import('../kit/index.js').PageRoute} PageRoute */
 
+/** A logout also clears the console's other tabs, which would keep their pages as after an expiry. */
+const LOGOUTS = new BroadcastChannel('tidelog-logouts')
+
 /** @param {KeyboardEvent} event */
 function focusSearch(event) {
   const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select, dialog')
@@ -110,9 +113,14 @@ export function App({ routes }) {
     setPrevious(session.last)
     window.dispatchEvent(new Event(LOGGED_IN))
   }, [session.last])
-  const onLogout = () => {
+  const forget = () => {
     setPrevious(null)
     session.reload()
+  }
+  useLayoutEffect(() => LOGOUTS.addEventListener('message', forget), [])
+  const onLogout = () => {
+    LOGOUTS.postMessage(null)
+    forget()
   }
   if (!session.last) return html`<main class="centered"><${Async} of=${session} /></main>`
   const { needsLogin, methods } = session.last
