@@ -140,6 +140,8 @@ start_java() {
         -XX:Tier4CompileThreshold=200000 -XX:Tier4BackEdgeThreshold=400000 -XX:FreqInlineSize=60 -XX:CompileCommand=quiet
         '-XX:CompileCommand=CompileThresholdScaling,java.util.zip.CRC32C::*,0.005'
         '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02' "${options[@]}")
+      # A clone allocates little besides huge responses. After a marking, G1 would let them fill the whole heap.
+      if [ "$1" = clone ]; then options=(-XX:G1PeriodicGCInterval=500 "${options[@]}"); fi
       ;;
     # Every record soon is garbage. G1 would triple the memory, and full inlining takes a second to compile.
     produce | consume)
