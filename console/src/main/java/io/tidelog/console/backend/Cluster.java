@@ -1,6 +1,7 @@
 package io.tidelog.console.backend;
 
 import io.tidelog.activity.ClientRow;
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.console.backend.Measures.Measure;
 import io.tidelog.console.backend.PartitionData.OpenTransaction;
 import io.tidelog.http.HttpException;
@@ -271,6 +272,23 @@ public final class Cluster {
   /** Whether compaction removes records of a topic. Its offsets show that to any reader. */
   public boolean isCompacted(TopicData topic) {
     return backend.settings(topic).compacts();
+  }
+
+  /** Fails with status 400 and the reason, which the response to DeleteRecords lacks. */
+  public void requireDeletableRecords(TopicData topic) {
+    var kept =
+        backend
+            .nodes()
+            .flatMap(nodes -> FeatureSpecs.keptTopic(topic.name(), nodes.cache().settings()));
+    if (kept.isPresent()) {
+      throw HttpException.badRequest(
+          "%s belongs to %s, so its records cannot be deleted."
+              .formatted(topic.name(), kept.get().feature()));
+    } else if (isCompacted(topic) && !backend.settings(topic).deletes()) {
+      throw HttpException.badRequest(
+          "The topic's cleanup.policy must include delete. Produce a tombstone to delete one key,"
+              + " or set compact,delete, which also applies retention.");
+    }
   }
 
   public List<Config> topicConfigs(String name) throws IOException {

@@ -59,6 +59,7 @@ final class DeleteRecordsApi {
   private Plan plan(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
     TopicData topic = cluster.topic(call.path("topic"));
+    cluster.requireDeletableRecords(topic);
     List<TopicPartition> names =
         call.has("partition")
             ? List.of(
@@ -100,7 +101,9 @@ final class DeleteRecordsApi {
   private @Nullable Object delete(Call call) throws IOException {
     Plan plan = call.body(Plan.class);
     call.user().require(Permission.DELETE_TOPIC, call.path("topic"));
-    TopicData topic = clusters.of(call.user()).topic(call.path("topic")).requireId(plan.topicId());
+    Cluster cluster = clusters.of(call.user());
+    TopicData topic = cluster.topic(call.path("topic")).requireId(plan.topicId());
+    cluster.requireDeletableRecords(topic);
     // The broker would delete in the valid partitions, and takes -1 for all records.
     required("before", plan.before())
         .forEach((index, offset) -> {

@@ -37,6 +37,8 @@ public final class RecordsApi {
   /**
    * @param cursor continues after these records
    * @param head the end of each partition, for {@code after}
+   * @param deleted the most offsets that were deleted before they were read, since {@code start}
+   * @param start the log start offset of each partition, for the next request
    * @param passed the offsets that this request moved past
    * @param remaining the offsets that are left; 0 at the end
    * @param missing the leaders whose partitions are left out, also of {@code remaining}
@@ -47,6 +49,8 @@ public final class RecordsApi {
       List<RecordView> records,
       String cursor,
       String head,
+      long deleted,
+      String start,
       long passed,
       long remaining,
       List<Missing> missing,
@@ -70,6 +74,7 @@ public final class RecordsApi {
         .param("time", "The time to start at: epoch milliseconds, or such as 2024-05-31 12:00.")
         .param("zone", TimeParameters.ZONE)
         .param("cursor", "The cursor of the previous response, to continue from there.")
+        .param("start", "The start of the previous response, to count what was deleted since.")
         .param("after", "The head of an earlier response, to get only records that are newer.")
         .param(
             "topicId", "The topicId of an earlier response. Another topic of this name gets 409.")
@@ -100,11 +105,13 @@ public final class RecordsApi {
     List<Integer> partitions = query.partitions();
     long[] from = cursors.decode("cursor", call.text("cursor", ""), partitions.size());
     long[] after = cursors.decode("after", call.text("after", ""), partitions.size());
+    long[] start = cursors.decode("start", call.text("start", ""), partitions.size());
     TopicRecords topic = cluster.records(query.topic().name(), partitions);
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
       return topic.read(() -> {
         TopicScan scan =
-            new TopicScan(topic, query, new RecordCursor(codecs), from, after, call::requireTime);
+            new TopicScan(
+                topic, query, new RecordCursor(codecs), from, after, start, call::requireTime);
         long before = scan.remaining();
         List<RecordView> records;
         try {
@@ -117,6 +124,8 @@ public final class RecordsApi {
             records,
             cursors.encode(scan.positions()),
             cursors.encode(scan.ends()),
+            scan.countDeleted(),
+            cursors.encode(scan.logStarts()),
             Math.max(0, before - scan.remaining()),
             scan.remaining(),
             cluster.missing(),

@@ -37,6 +37,11 @@ final class TopicScan {
 
   private final long[] starts;
   private final long[] ends;
+  private final long[] logStarts;
+  private final List<Unread> unread = new ArrayList<>();
+
+  /** The offsets that were left to read before this page. {@code to} is exclusive. */
+  private record Unread(int place, PartitionRecords partition, long from, long to) {}
 
   /**
    * A partition that cannot be read keeps its position and its floor, so that a later request
@@ -44,6 +49,7 @@ final class TopicScan {
    *
    * @param positions where each partition continues; null to start where the query says
    * @param floors the lowest offset to return of each partition; null for its log start offset
+   * @param earlierLogStarts the log start offsets after the previous page, or null
    * @param requireTime throws if finding the starts, such as by time, has taken too long
    */
   TopicScan(
@@ -52,6 +58,7 @@ final class TopicScan {
       RecordCursor records,
       long[] positions,
       long[] floors,
+      long[] earlierLogStarts,
       Runnable requireTime)
       throws IOException {
     this.topic = topic;
@@ -59,8 +66,10 @@ final class TopicScan {
     this.records = records;
     this.starts = new long[query.partitions().size()];
     this.ends = new long[starts.length];
+    this.logStarts = new long[starts.length];
     for (int i = 0; i < ends.length; i++) {
       requireTime.run();
+      logStarts[i] = earlierLogStarts == null ? Cursors.UNKNOWN : earlierLogStarts[i];
       starts[i] = positions == null ? Cursors.UNKNOWN : positions[i];
       PartitionRecords partition = topic.partition(query.partitions().get(i)).orElse(null);
       if (partition == null) {
@@ -72,7 +81,27 @@ final class TopicScan {
       long floor = floors == null ? 0 : floors[i] == Cursors.UNKNOWN ? ends[i] : floors[i];
       long low = Math.min(Math.max(partition.startOffset(), floor), ends[i]);
       scans.put(i, new PartitionScan(partition, query, records, budget, position, low, ends[i]));
+      long lowest = logStarts[i] == Cursors.UNKNOWN ? low : Math.max(logStarts[i], floor);
+      unread.add(
+          query.isNewestFirst()
+              ? new Unread(i, partition, lowest, Math.min(position, ends[i]))
+              : new Unread(i, partition, Math.max(position, lowest), ends[i]));
     }
+  }
+
+  /** How many unread offsets a log start has passed. Call it after {@link #next}. */
+  long countDeleted() throws IOException {
+    long deleted = 0;
+    for (Unread range : unread) {
+      long logStart = range.partition().startOffset();
+      logStarts[range.place()] = logStart;
+      deleted += Math.max(0, Math.min(logStart, range.to()) - range.from());
+    }
+    return deleted;
+  }
+
+  long[] logStarts() {
+    return logStarts;
   }
 
   long readBytes() {

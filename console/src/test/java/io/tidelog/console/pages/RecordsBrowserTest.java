@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 
@@ -155,6 +157,62 @@ class RecordsBrowserTest {
     BROWSER.type(BROWSER.field("Most records"), "2");
     assertThat(column(save(), "/value/text")).containsExactly("v1998", "v1999");
     BROWSER.awaitText(".toast", "Your limit left out 1,998 older offsets.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"oldest, 550, 50", "newest, 50, 50", "oldest, 500, 0"})
+  void a_download_reports_the_unread_records_that_are_deleted_meanwhile(
+      String order, int before, int lost) throws IOException {
+    String topic = order + before;
+    clients.createTopic(topic, 1);
+    clients.sendNumbered(topic, 1, 600);
+    BROWSER.open(console.url("/topics/" + topic + "?order=" + order));
+    BROWSER.clickText("Download");
+    BROWSER.script(
+        """
+        const [topic, offset] = arguments, realFetch = fetch
+        const deletion = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: `{"before":{"0":${offset}}}` }
+        window.fetch = async (url, init) => {
+          if (url.includes('cursor=')) await realFetch(`/api/topics/${topic}/deletion`, deletion)
+          return realFetch(url, init)
+        }
+        """,
+        topic,
+        before);
+
+    assertThat(save()).hasSize(600 - lost);
+    if (lost > 0) {
+      BROWSER.awaitText("dialog", "removed up to 50 offsets that the download had not read yet");
+    } else {
+      BROWSER.awaitText(".toast.tone-good", "Downloaded 600 records.");
+    }
+  }
+
+  @Test
+  void the_tail_is_not_live_while_the_page_is_out_of_date() {
+    clients.createTopic("frozen", 1);
+    BROWSER.open(console.url("/topics/frozen?tail=true"));
+    BROWSER.awaitText(".records-status", "Live");
+    BROWSER.script("window.fetch = () => new Promise(() => {})");
+    BROWSER.skipToText(Duration.ofSeconds(10), ".stale-notice", "has not responded");
+    BROWSER.awaitText(".records-status", "Interrupted");
+  }
+
+  @Test
+  void the_dialog_says_at_once_why_records_cannot_be_deleted() {
+    clients.createTopic("keyed", 1, Map.of("cleanup.policy", "compact"));
+    register("kept-value", "AVRO", "\"int\"");
+    BROWSER.expectError("400");
+    Map.of("keyed", "set compact,delete", "_schemas", "belongs to the schema registry, so")
+        .forEach((topic, reason) -> {
+          BROWSER.open(console.url("/topics/" + topic));
+          BROWSER.clickText("Delete records");
+          BROWSER.awaitText("dialog [role=alert]", reason);
+        });
+    assertThat(
+            console.send("POST", "/api/topics/_schemas/deletion", "{\"before\":{\"0\":1}}").text())
+        .contains("belongs to the schema registry")
+        .doesNotContain("cleanup.policy");
   }
 
   @Test

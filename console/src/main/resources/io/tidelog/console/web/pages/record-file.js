@@ -37,11 +37,11 @@ export async function collectFile(params, wanted, signal, onProgress) {
   const isNewestFirst = params.order ? params.order === 'newest' : !params.offset && !params.time
   const defects = DEFECTS.map(([applies, words]) => ({ applies, words, found: 0, first: '' }))
   const parts = []
-  let [count, size, passed, limit] = [0, 0, 0, MAX_LIMIT]
+  let [count, size, passed, deleted, limit] = [0, 0, 0, 0, MAX_LIMIT]
   let page, undecoded
   do {
     /** @type {Params} */
-    const next = { ...params, bytes: MAX_PAYLOAD_BYTES, topicId: page?.topicId, cursor: page?.cursor }
+    const next = { ...params, bytes: MAX_PAYLOAD_BYTES, topicId: page?.topicId, cursor: page?.cursor, start: page?.start }
     page = await readPage({ ...next, limit: Math.min(limit, wanted - count) }, signal)
     // The records of a page share its space for decoded JSON.
     while (page.records.length > 1 && page.records.some(hasCutJson)) {
@@ -62,6 +62,7 @@ export async function collectFile(params, wanted, signal, onProgress) {
     size += part.size
     count += lines.length
     passed += Number(page.passed)
+    deleted += Number(page.deleted)
     undecoded ??= page.undecoded
     onProgress({ count, share: Math.max(count / wanted, passed / (passed + Number(page.remaining) || 1)) })
   } while (Number(page.remaining) > 0 && count < wanted && size < MAX_FILE_BYTES)
@@ -69,6 +70,7 @@ export async function collectFile(params, wanted, signal, onProgress) {
   const gaps = [
     rest && count < wanted ? `It reached 200 MiB, which left out ${rest}. ${USE_CLI}` : '',
     ...page.missing.map(({ reason }) => `${reason} The records of its partitions are missing.`),
+    deleted > 0 ? `Retention or a deletion of records removed up to ${plural(deleted, 'offset')} that the download had not read yet.` : '',
     undecoded ? `The search could not see the fields of some records. ${undecoded}.` : '',
     ...defects.map(({ words, found, first }) => first && `${words}: ${plural(found, 'line')}, ${found > 1 ? 'such as' : 'at'} ${first}.`)
   ].filter(Boolean)

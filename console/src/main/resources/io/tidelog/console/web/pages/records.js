@@ -14,6 +14,7 @@ import {
   plural,
   Progress,
   Segmented,
+  useCaveats,
   useEffect,
   useQuery,
   useRef,
@@ -239,12 +240,13 @@ function AbsentOffset({ query: { offset = '', cursor, q, filter, committed }, fi
 
 /** @param {{reader: Reader, isSearch: boolean, isTail: boolean}} props */
 function Status({ reader, isSearch, isTail }) {
+  const isStale = useCaveats().some(({ stale }) => stale)
   const count = reader.records.length
   const total = reader.passed + reader.remaining
   const searched = `${plural(count, 'result')} in ${formatCount(reader.passed)} of ${formatCount(total)} offsets`
   let content
   if (isTail) {
-    const [tone, state] = reader.isPaused ? ['neutral', 'Paused'] : reader.error ? ['warn', 'Interrupted'] : ['good', 'Live']
+    const [tone, state] = reader.isPaused ? ['neutral', 'Paused'] : reader.error || isStale ? ['warn', 'Interrupted'] : ['good', 'Live']
     content = !reader.busy && html`<${Badge} tone=${tone}>${state}<//>
       <span class="muted">${plural(count, 'record')}${reader.skipped > 0 ? `; ${formatCount(reader.skipped)} skipped to keep up` : ''}</span>`
   } else if (reader.error) {

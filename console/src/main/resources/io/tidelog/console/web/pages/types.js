@@ -24,7 +24,7 @@
  *   segment: Long | null, position: number | null}} UnreadableRange
  * @typedef {StoredRecord | UnreadableRange} Entry
  * @typedef {{topicId: string | null, records: Entry[], cursor: string, head: string, passed: Long, remaining: Long, missing: Missing[],
- *   undecoded?: string}} RecordPage
+ *   start: string, deleted: Long, undecoded?: string}} RecordPage
  */
 
 export {}
