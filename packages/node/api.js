@@ -8,6 +8,7 @@ const { tmpdir } = require('node:os');
 const path = require('node:path');
 // Not the global functions, which a test may replace with fake timers.
 const { clearTimeout, setTimeout } = require('node:timers');
+const { getCACertificates } = require('node:tls');
 const { MessageChannel, Worker } = require('node:worker_threads');
 const { findProgram } = require('./program.js');
 
@@ -21,13 +22,15 @@ class NoResponse extends Error {}
 
 /** Requests that pass by proxies and the HTTP mocks of a test. */
 class Client {
-  // Without this process's options and variables, which may preload a mock.
-  #worker = new Worker(path.join(__dirname, 'worker.js'), { execArgv: [], env: {} });
+  #worker;
   #end = 'the broker has been closed';
 
   /** @param {URL} url */
   constructor(url) {
     this.url = url;
+    // Without this process's options and variables, which may preload a mock. They also select whom TLS trusts.
+    const workerData = url.protocol === 'https:' ? getCACertificates() : undefined;
+    this.#worker = new Worker(path.join(__dirname, 'worker.js'), { execArgv: [], env: {}, workerData });
     this.#worker.on('error', (error) => (this.#end = String(error))).unref();
   }
 

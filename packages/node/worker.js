@@ -3,7 +3,14 @@
 const http = require('node:http');
 const https = require('node:https');
 const { text } = require('node:stream/consumers');
-const { parentPort } = require('node:worker_threads');
+const tls = require('node:tls');
+const { parentPort, workerData: trusted } = require('node:worker_threads');
+
+if (trusted) {
+  // Only if the list has others: with --use-openssl-ca, it omits the certificates that OpenSSL finds.
+  const usual = new Set([...tls.getCACertificates('bundled'), ...tls.getCACertificates('extra')]);
+  if (!usual.isSupersetOf(new Set(trusted))) tls.setDefaultCACertificates(trusted);
+}
 
 parentPort?.on('message', async ({ url, body, timeout, port }) => {
   const options = { method: body ? 'POST' : 'GET', headers: { 'Content-Type': 'application/json' }, agent: false, timeout };

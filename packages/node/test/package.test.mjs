@@ -4,10 +4,12 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
+import https from 'node:https';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
+import tls from 'node:tls';
 import { Tidelog } from 'tidelog-testing';
 
 const REAL = process.env.TIDELOG_BIN;
@@ -86,6 +88,23 @@ test('requests pass by the mocks of a test', async (t) => {
   for (const [owner, name] of [[http, 'request'], [net.Socket.prototype, 'connect'], [globalThis, 'fetch']]) t.mock.method(owner, name, blocked);
   t.mock.timers.enable();
   assert.deepEqual([await tidelog.send('orders', { value: 'a' })], await tidelog.awaitRecords('orders', 1));
+});
+
+test('TLS trusts the certificates that the test process trusts, and no others', async (t) => {
+  const request = 'req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=test -addext subjectAltName=IP:127.0.0.1';
+  const pem = execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+  const server = https.createServer({ key: pem, cert: pem }, (_, response) => response.end('{"bootstrapServers":"secure:1"}'));
+  const trusted = tls.getCACertificates();
+  t.after(() => server.close());
+  t.after(() => tls.setDefaultCACertificates(trusted));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `https://127.0.0.1:${server.address().port}`;
+
+  await assert.rejects(Tidelog.connect(url), /self-signed/);
+  tls.setDefaultCACertificates([pem]);
+  const broker = await Tidelog.connect(url);
+  await broker.close();
+  assert.equal(broker.bootstrapServers, 'secure:1');
 });
 
 test('test files share the broker of a global setup, and cannot reset it', async () => {
