@@ -30,6 +30,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     fixtures = getattr(item, "funcargs", None) or {}
     broker = fixtures.get("tidelog") or fixtures.get("tidelog_session")
     if report.failed and report.when == "call" and isinstance(broker, Tidelog):
+        if "tidelog" in fixtures and broker._death():  # That fixture reports it, with the log.
+            return
         try:
             text = broker.report()
         except (TidelogError, AssertionError) as error:

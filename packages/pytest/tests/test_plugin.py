@@ -222,6 +222,7 @@ def test_a_broker_that_dies_fails_its_test_with_its_log_and_is_replaced(pytester
     result = run(pytester, source)
     result.assert_outcomes(failed=1, errors=1, passed=1)
     result.stdout.fnmatch_lines(["*teardown of test_dies*", "*has died (exit code -9)*", "*last words", "*has died*"])
+    result.stdout.no_fnmatch_line("*What Tidelog saw*")
 
 
 def test_the_broker_ends_with_a_killed_process_whose_forked_child_lives_on(pytester, program):
