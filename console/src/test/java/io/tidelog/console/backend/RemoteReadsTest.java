@@ -10,7 +10,7 @@ import java.util.EnumSet;
 import java.util.List;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -55,8 +55,8 @@ class RemoteReadsTest {
   @Test
   void a_request_without_a_rule_for_the_user_cannot_go_to_another_node() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> NodeAccess.require(null, 1, new DeleteRecordsRequestData(), (short) 2))
-        .withMessage("DeleteRecords has no rule in NodeAccess");
+        .isThrownBy(() -> NodeAccess.require(null, 1, new DeleteTopicsRequestData(), (short) 2))
+        .withMessage("DeleteTopics has no rule in NodeAccess");
   }
 
   @Test

@@ -215,9 +215,9 @@ class DeployedBrowserTest {
   @Test
   void a_logout_removes_the_records_from_the_other_tabs_too() {
     BROWSER.expectError("401");
-    clients.createTopic("private", 1);
-    clients.send("private", "k", "a secret value");
-    open("/topics/private");
+    clients.createTopic("secrets", 1);
+    clients.send("secrets", "k", "a secret value");
+    open("/topics/secrets");
     BROWSER.awaitText("tbody", "a secret value");
     String first = BROWSER.driver().getWindowHandle();
     BROWSER.driver().switchTo().newWindow(WindowType.TAB);

@@ -353,6 +353,8 @@ class WholeClusterTest {
     for (ApiClient alice : List.of(local, remote)) {
       expect(403, complete(() -> alice.send("PUT", "/api/group/offsets?id=d", offsets)));
       expect(403, complete(() -> alice.send("DELETE", "/api/group?id=d", null)));
+      var first = Map.of("before", Map.of("0", 1));
+      expect(403, complete(() -> alice.send("POST", "/api/topics/payments/deletion", first)));
     }
     assertThat(get(two, "/api/group?id=d").get("lag").asInt()).isEqualTo(208);
   }
