@@ -4,7 +4,6 @@ import io.tidelog.clock.ClockWatch;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.storage.runtime.Platform;
 import io.tidelog.storage.runtime.Scheduler;
-import io.tidelog.storage.store.LogSelection;
 import io.tidelog.testkit.PowerCut;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -128,35 +127,7 @@ final class BrokerProcess implements Scheduler.Driven, Platform, Time {
 
   @Override
   public Scheduler lane(Lane lane) {
-    return switch (lane) {
-      case SYNCS -> new Syncs();
-      case ISR_CHECKS -> new IsrChecks();
-      default -> this;
-    };
-  }
-
-  /**
-   * A deposed leader tells its fetch sessions at the next check. That must come before their audit
-   * takes the change for missed, as it does in a node, whose audits are minutes apart.
-   */
-  private final class IsrChecks implements Scheduler.Driven {
-    @Override
-    public void execute(Runnable work) {
-      BrokerProcess.this.execute(work);
-    }
-
-    @Override
-    public void after(long delayMs, Runnable work) {
-      BrokerProcess.this.after(delayMs, work);
-    }
-
-    @Override
-    public void every(long periodMs, Runnable work) {
-      BrokerProcess.this.every(Math.min(periodMs, LogSelection.WALK_INTERVAL_MS * 2 / 5), work);
-    }
-
-    @Override
-    public void close() {}
+    return lane == Lane.SYNCS ? new Syncs() : this;
   }
 
   /** Each sync takes its own time, so they end out of order, and some outlast a whole fault. */

@@ -59,9 +59,12 @@ final class LogWatch implements PartitionListener {
     partition.removeListener(this);
   }
 
-  /** Whether the log has changed since the last read, and no report has said so. */
+  /**
+   * Whether the log has changed since the last read, and no report has said so. A deposed leader
+   * reports only at its next check of the ISR.
+   */
   boolean hasUnreportedChange() {
-    return hasNews() && !isReported.get();
+    return hasNews() && !isReported.get() && !partition.isDeposed();
   }
 
   @Override
