@@ -32,7 +32,10 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
 
   @Override
   public long startOffset() {
-    return partition.startOffset();
+    long expected = partition.expectedStartOffset();
+    return expected < partition.startOffset() && owner.compactsOnly(this)
+        ? expected
+        : partition.startOffset();
   }
 
   @Override
@@ -81,6 +84,9 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
 
     @Override
     public void read(long offset, int maxBytes, Sink sink) throws IOException {
+      if (offset < partition.startOffset()) {
+        throw RecordReader.Unreadable.missing(directory(), offset, partition.startOffset());
+      }
       leftBytes = maxBytes;
       goesOn = true;
       readTo = offset;
@@ -131,10 +137,13 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
   @Override
   public long offsetAt(long timestampMs) throws IOException {
     requireOpen();
+    long found = partition.batchAtOrAfter(timestampMs, partition.startOffset());
+    // A segment that is missing just before that batch may have had an earlier match.
+    boolean beginsSegment = partition.segmentOf(found).baseOffset() == found;
     RecordReader reader =
         new RecordReader(
             new FileSource(partition, Isolation.READ_UNCOMMITTED, owner),
-            partition.batchAtOrAfter(timestampMs, startOffset()),
+            beginsSegment ? Math.max(startOffset(), found - 1) : found,
             Long.MAX_VALUE,
             RecordReader.Missed.IGNORED);
     while (reader.fill()) {

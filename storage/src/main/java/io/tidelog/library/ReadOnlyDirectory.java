@@ -31,6 +31,7 @@ final class ReadOnlyDirectory implements Directory {
   private final Disk disk;
   private final SavedOffsets saved;
   private final Map<TopicPartition, Boolean> compacted = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, Boolean> compactedOnly = new ConcurrentHashMap<>();
   private final SortedMap<TopicPartition, Log> logs = new TreeMap<>();
   private final Encoders encoders = new Encoders();
   private final KeptIndexes indexes =
@@ -107,18 +108,34 @@ final class ReadOnlyDirectory implements Directory {
   /** Kafka adds the checkpoint's entry only after a compaction, and followers copy gaps. */
   private boolean mayBeCompactedByNow(FileSource log) {
     try {
-      boolean compacts =
-          log.options().has(Option.COMPACTED)
-              || BrokerMetadata.scan(disk, path)
-                  .topicConfigs()
-                  .getOrDefault(log.name().topic(), Map.of())
-                  .getOrDefault("cleanup.policy", "")
-                  .contains("compact");
+      boolean compacts = log.options().has(Option.COMPACTED) || policyOf(log).contains("compact");
       return RecoveryRules.mayHaveGaps(
           log.name(), compacts, new OffsetCheckpoint(disk, path, Kind.CLEANER).read());
     } catch (IOException unreadable) {
       return true;
     }
+  }
+
+  /** Whether the oldest records of a log are live, so that no retention explains their lack. */
+  boolean compactsOnly(FileSource log) {
+    return compactedOnly.computeIfAbsent(
+        log.name(),
+        _ -> {
+          try {
+            String policy = policyOf(log);
+            return policy.contains("compact") && !policy.contains("delete");
+          } catch (IOException unreadable) {
+            return false;
+          }
+        });
+  }
+
+  /** The topic's own {@code cleanup.policy}, or else that of the log's options. */
+  private String policyOf(FileSource log) throws IOException {
+    return BrokerMetadata.scan(disk, path)
+        .topicConfigs()
+        .getOrDefault(log.name().topic(), log.options().topicConfigs())
+        .getOrDefault("cleanup.policy", "");
   }
 
   Encoders encoders() {

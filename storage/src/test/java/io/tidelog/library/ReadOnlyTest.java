@@ -334,6 +334,36 @@ class ReadOnlyTest {
     assertThat(offsets(reader)).hasSize((int) (8 - to));
   }
 
+  @Test
+  void the_missing_first_segment_of_a_compacted_log_is_reported_until_a_repair() throws Exception {
+    write(8, LogOptions.defaults().segmentBytes(4096).compacted());
+    library.close();
+    deleteSegment(0);
+
+    Log log = read();
+    RecordReader reader = log.readFrom(log.startOffset());
+    assertThatThrownBy(reader::take).hasMessageContaining("offsets 0 to 2 are missing");
+    assertThatThrownBy(() -> log.readFrom(Instant.EPOCH)).hasMessageContaining("are missing");
+    assertThat(reader.skipCorrupt()).isEqualTo(3);
+    assertThat(offsets(reader)).containsExactly(3L, 4L, 5L, 6L, 7L);
+
+    new Repair(disk, DATA, VerifyOptions.batches()).apply(Path.of("/quarantine"), step -> {});
+    assertThat(offsets(read().readFrom(0))).containsExactly(3L, 4L, 5L, 6L, 7L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_log_with_retention_begins_after_its_missing_first_segment(boolean isCompacted)
+      throws Exception {
+    LogOptions options = LogOptions.defaults().segmentBytes(4096).dropAbove(1 << 20);
+    write(8, isCompacted ? options.compacted() : options);
+    library.close();
+    deleteSegment(0);
+
+    assertThat(read().startOffset()).isEqualTo(3);
+    assertThat(offsets(read().readFrom(0))).containsExactly(3L, 4L, 5L, 6L, 7L);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"compacted", "once compacted", "repaired", "copied alone"})
   void a_gap_that_may_be_intended_is_skipped(String history) throws Exception {

@@ -136,7 +136,9 @@ final class FilePartition implements PartitionData {
 
   @Override
   public long startOffset() throws IOException {
-    return ask(ReadOnlyPartition::startOffset, Math.max(0, checkpoints.start()));
+    return ask(
+        files -> settings.compactsOnly() ? files.expectedStartOffset() : files.startOffset(),
+        Math.max(0, checkpoints.start()));
   }
 
   @Override
@@ -165,6 +167,9 @@ final class FilePartition implements PartitionData {
   }
 
   private Chunk read(ReadOnlyPartition files, long offset, int maxBytes) throws IOException {
+    if (offset < files.startOffset() && offset >= startOffset()) {
+      return Chunk.Unreadable.missing(offset, files.startOffset());
+    }
     BatchCursor cursor = new BatchCursor(files, offset);
     Copies copies = new Copies(maxBytes);
     try {

@@ -24,6 +24,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The API on a data directory without a broker. */
 class DirectoryPagesTest {
@@ -132,23 +134,29 @@ class DirectoryPagesTest {
     return contents;
   }
 
-  @Test
-  void a_missing_segment_is_an_entry_between_the_valid_records() throws IOException {
+  @ParameterizedTest
+  @CsvSource({
+    "delete, 1, record corrupt record record",
+    "compact, 0, corrupt record record record"
+  })
+  void a_missing_segment_is_an_entry_among_the_valid_records(
+      String policy, int missing, String kinds) throws IOException {
     try (TestConsole console = TestConsole.start(directory, Map.of())) {
       Clients clients = new Clients(console);
-      clients.createTopic("orders", 1, Map.of("internal.segment.bytes", "1500"));
+      clients.createTopic(
+          "orders", 1, Map.of("internal.segment.bytes", "1500", "cleanup.policy", policy));
       try (var producer = clients.producer(Map.of())) {
         for (int i = 0; i < 4; i++) {
-          join(producer.send(new ProducerRecord<>("orders", "x".repeat(1000))));
+          join(producer.send(new ProducerRecord<>("orders", "k" + i, "x".repeat(1000))));
         }
       }
     }
-    Files.delete(directory.resolve("orders-0/00000000000000000001.log"));
+    Files.delete(directory.resolve("orders-0/%020d.log".formatted(missing)));
 
     try (TestConsole console = TestConsole.onDirectory(directory)) {
       Clients clients = new Clients(console);
       assertThat(column(clients.allRecords("/api/topics/orders/records?order=oldest"), "/kind"))
-          .containsExactly("record", "corrupt", "record", "record");
+          .containsExactly(kinds.split(" "));
       assertThat(column(clients.allRecords("/api/topics/orders/records?limit=1"), "/offset"))
           .containsExactly("3", "2", "1", "0");
     }

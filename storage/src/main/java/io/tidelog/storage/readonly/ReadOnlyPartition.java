@@ -10,6 +10,7 @@ import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.producer.ProducerSnapshots;
 import io.tidelog.storage.producer.ProducerState;
 import io.tidelog.storage.producer.ProducerStates;
+import io.tidelog.storage.recovery.HeardStart;
 import io.tidelog.storage.recovery.KnownState;
 import io.tidelog.storage.recovery.LogStartOffsetResolver;
 import io.tidelog.storage.recovery.PartitionDirectory;
@@ -49,6 +50,7 @@ public final class ReadOnlyPartition {
   private final NavigableMap<Long, ListedSegment> segments = new TreeMap<>();
   private final long recoveryPoint;
   private final long startOffset;
+  private final long expectedStartOffset;
   private final long endOffset;
   private final ProducerSnapshots snapshots;
   private final NavigableSet<Long> txnIndexes;
@@ -92,11 +94,14 @@ public final class ReadOnlyPartition {
           ListedSegment.of(disk, entry.getValue(), entry.getKey(), next, sealedIndexes));
       next = entry.getKey();
     }
-    // Between the renames of a compaction, the first segment has no .log.
-    this.startOffset =
-        files.logs().contains(paths.firstKey())
-            ? LogStartOffsetResolver.resolve(files, known).start()
-            : Math.max(known.start(), paths.firstKey());
+    if (files.logs().contains(paths.firstKey())) {
+      HeardStart heard = LogStartOffsetResolver.resolve(files, known);
+      this.startOffset = heard.start();
+      this.expectedStartOffset = heard.lacksLogs() ? heard.missingFrom() : startOffset;
+    } else { // Between the renames of a compaction, the first segment has no .log.
+      this.startOffset = Math.max(known.start(), paths.firstKey());
+      this.expectedStartOffset = startOffset;
+    }
     long end = Math.max(startOffset, findEnd());
     boolean hasLostEnd = known.end() != LogPart.OPEN && !known.isOverstated(end);
     this.endOffset = hasLostEnd ? Math.max(end, known.end()) : end;
@@ -222,6 +227,11 @@ public final class ReadOnlyPartition {
 
   public long startOffset() {
     return startOffset;
+  }
+
+  /** Below {@link #startOffset} if the first segments are missing, or only in a remote store. */
+  public long expectedStartOffset() {
+    return expectedStartOffset;
   }
 
   public long endOffset() {
