@@ -33,7 +33,6 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -71,6 +70,12 @@ final class Network {
   /** By broker: the one that clients reach at its address instead, or none. */
   final Map<Integer, OptionalInt> misrouted = new TreeMap<>();
 
+  /** During the faults, some requests of these APIs arrive well after their connection broke. */
+  Set<ApiKeys> held = Set.of();
+
+  /** A flaw: a request seems to come on a connection that is accepted as it arrives. */
+  boolean hidesAgeOfConnections;
+
   private final Simulation sim;
   private final Events events;
   private final Set<Call> dispatched = new LinkedHashSet<>();
@@ -96,6 +101,7 @@ final class Network {
 
     private final RequestHeader header;
     private final ByteBuffer frame;
+    private final Peer ownPeer = newPeer();
 
     /** Null if the request has a connection of its own. */
     private Connection connection;
@@ -178,20 +184,12 @@ final class Network {
       }
     }
 
-    /**
-     * As in Kafka, a copy that arrives after its retry could end the producer's next transaction.
-     */
-    private boolean isLateVersion1Marker() {
-      return response.isDone()
-          && request instanceof WriteTxnMarkersRequestData markers
-          && markers.markers().stream().anyMatch(marker -> marker.transactionVersion() < 2);
-    }
-
     void dispatch() {
-      if (isDropped || isLateVersion1Marker()) {
+      if (isDropped) {
         return;
       }
-      Peer peer = connection == null ? newPeer() : connection.peer;
+      Peer peer =
+          connection != null ? connection.peer : hidesAgeOfConnections ? newPeer() : ownPeer;
       try {
         decoded =
             new RequestDecoder(dispatcher.supportedApis())
@@ -333,6 +331,10 @@ final class Network {
     if (reached.isEmpty() || isCut(from, to)) {
       call.breakAfter(events.random.nextInt(500));
       delayMs = NEVER;
+    } else if (held.contains(call.header.apiKey()) && events.fault(50)) {
+      events.count("held request");
+      call.breakAfter(1);
+      delayMs = events.random.nextInt(100, 600);
     } else if (isLost()) {
       events.count("lost request");
       call.breakAfter(events.random.nextInt(500));

@@ -56,7 +56,7 @@ final class TransactionalProducer extends Producer {
   private Entry.Transaction transaction;
   private long beganMs;
 
-  /** The attempts since the last response whose late arrival no broker could detect. */
+  /** The attempts of InitProducerId, whose late arrival no broker could detect. */
   private final List<Network.Call> attempts = new ArrayList<>();
 
   /** The partitions that protocol version 1 has added to the transaction. */
@@ -297,7 +297,6 @@ final class TransactionalProducer extends Producer {
   private void abortAndBumpEpoch() {
     events.count("abort after a lost tail");
     stop();
-    attempts.forEach(attempt -> attempt.isDropped = true);
     end(
         false,
         isVersion1()
@@ -309,16 +308,11 @@ final class TransactionalProducer extends Producer {
             : this::beginNext);
   }
 
-  /**
-   * A late InitProducerId fences its own sender. With version 1, a late request is valid for the
-   * next transaction.
-   */
+  /** A late InitProducerId fences its own sender. */
   @Override
   void sent(Network.Call call) {
     if (call.request instanceof InitProducerIdRequestData) {
       attempts.forEach(attempt -> attempt.isDropped = true);
-    }
-    if (isVersion1() || call.request instanceof InitProducerIdRequestData) {
       attempts.add(call);
     }
   }

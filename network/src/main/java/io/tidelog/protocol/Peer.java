@@ -3,6 +3,7 @@ package io.tidelog.protocol;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -12,6 +13,9 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
  * first request other than ApiVersions is dispatched.
  */
 public final class Peer {
+  private static final AtomicLong CREATED = new AtomicLong();
+
+  private final long serialNumber = CREATED.incrementAndGet();
   private final String connectionId;
   private final InetSocketAddress local;
   private final InetSocketAddress remote;
@@ -43,6 +47,11 @@ public final class Peer {
     this.local = local;
     this.remote = remote;
     this.listenerName = listenerName;
+  }
+
+  /** Higher for a connection that was accepted later, on any listener. */
+  public long serialNumber() {
+    return serialNumber;
   }
 
   public String connectionId() {

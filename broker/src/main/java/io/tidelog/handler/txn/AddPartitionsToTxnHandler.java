@@ -32,7 +32,7 @@ import org.apache.kafka.server.common.TransactionVersion;
  * that transaction get OPERATION_NOT_ATTEMPTED.
  */
 final class AddPartitionsToTxnHandler implements RequestHandler {
-  private static final int FIRST_VERSION_OF_BROKERS = 4;
+  static final int FIRST_VERSION_OF_BROKERS = 4;
   private final Transactions transactions;
   private final MetadataCache cache;
   private final AccessControl access;

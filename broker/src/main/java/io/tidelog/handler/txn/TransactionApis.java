@@ -25,13 +25,15 @@ public final class TransactionApis {
       ResponseBudget responses) {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
+    LateRequests late = new LateRequests();
     return Map.of(
         ApiKeys.INIT_PRODUCER_ID, new InitProducerIdHandler(node.control(), transactions, access),
-        ApiKeys.ADD_PARTITIONS_TO_TXN, new AddPartitionsToTxnHandler(transactions, cache, access),
-        ApiKeys.ADD_OFFSETS_TO_TXN, new AddOffsetsToTxnHandler(transactions, groups),
-        ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitHandler(groups, cache, access),
-        ApiKeys.END_TXN, new EndTxnHandler(transactions),
-        ApiKeys.WRITE_TXN_MARKERS, new WriteTxnMarkersHandler(transactions, access),
+        ApiKeys.ADD_PARTITIONS_TO_TXN,
+            late.guard(new AddPartitionsToTxnHandler(transactions, cache, access)),
+        ApiKeys.ADD_OFFSETS_TO_TXN, late.guard(new AddOffsetsToTxnHandler(transactions, groups)),
+        ApiKeys.TXN_OFFSET_COMMIT, late.guard(new TxnOffsetCommitHandler(groups, cache, access)),
+        ApiKeys.END_TXN, late.guard(new EndTxnHandler(transactions)),
+        ApiKeys.WRITE_TXN_MARKERS, late.guard(new WriteTxnMarkersHandler(transactions, access)),
         ApiKeys.DESCRIBE_PRODUCERS,
             responses.handler(new DescribeProducersHandler(cache, access)::describe),
         ApiKeys.DESCRIBE_TRANSACTIONS, new DescribeTransactionsHandler(transactions, access),

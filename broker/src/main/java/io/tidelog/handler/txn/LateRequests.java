@@ -1,0 +1,112 @@
+package io.tidelog.handler.txn;
+
+import io.tidelog.protocol.PeerFaults;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.requests.EndTxnRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.server.common.TransactionVersion;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drops a request of transaction version 1 that arrives after its retry. Such a producer keeps its
+ * epoch, so the request would act on its next transaction.
+ *
+ * <p>A client retries on a new connection. So a request is late if its sender has already used a
+ * newer connection than the one that carries it. That connection is closed, and a client that still
+ * uses it retries on a new one. Thread-safe.
+ */
+final class LateRequests {
+  /** Beyond this number, the sender that has been idle for the longest time is forgotten. */
+  private static final int MAX_SENDERS = 10_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LateRequests.class);
+
+  private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
+
+  /** The serial number of each sender's newest connection. Guarded by this. */
+  private final SequencedMap<Sender, Long> newest = new LinkedHashMap<>();
+
+  /** A client can have a connection for each of these at the same time. */
+  private enum Receiver {
+    TRANSACTION_COORDINATOR,
+    GROUP_COORDINATOR,
+    LEADER
+  }
+
+  private record Claim(Receiver receiver, long producerId, short epoch) {}
+
+  /** With the principal, no other user can close a producer's connections. */
+  private record Sender(KafkaPrincipal principal, Claim claim) {}
+
+  RequestHandler guard(RequestHandler handler) {
+    return (request, responder) -> {
+      List<Claim> claims = claims(request);
+      if (claims.isEmpty() || admit(request, claims)) {
+        handler.handle(request, responder);
+      } else {
+        faults.log(
+            request.peer(),
+            "late request",
+            () -> "Dropped " + request + ": its sender has since used a newer connection.");
+        responder.closeConnection();
+      }
+    };
+  }
+
+  private synchronized boolean admit(Request request, List<Claim> claims) {
+    long connection = request.peer().serialNumber();
+    for (Claim claim : claims) {
+      Sender sender = new Sender(request.peer().principal(), claim);
+      if (newest.getOrDefault(sender, connection) > connection) {
+        return false;
+      }
+      newest.putLast(sender, connection);
+      if (newest.size() > MAX_SENDERS) {
+        newest.pollFirstEntry();
+      }
+    }
+    return true;
+  }
+
+  /** Empty for transaction version 2, whose epochs fence a late request. */
+  private static List<Claim> claims(Request request) {
+    short version = request.version();
+    return switch (request.body().data()) {
+      case AddPartitionsToTxnRequestData add
+          when version < AddPartitionsToTxnHandler.FIRST_VERSION_OF_BROKERS ->
+          one(
+              Receiver.TRANSACTION_COORDINATOR,
+              add.v3AndBelowProducerId(),
+              add.v3AndBelowProducerEpoch());
+      case AddOffsetsToTxnRequestData add ->
+          one(Receiver.TRANSACTION_COORDINATOR, add.producerId(), add.producerEpoch());
+      case EndTxnRequestData end
+          when version <= EndTxnRequest.LAST_STABLE_VERSION_BEFORE_TRANSACTION_V2 ->
+          one(Receiver.TRANSACTION_COORDINATOR, end.producerId(), end.producerEpoch());
+      case TxnOffsetCommitRequestData commit
+          when version <= TxnOffsetCommitRequest.LAST_STABLE_VERSION_BEFORE_TRANSACTION_V2 ->
+          one(Receiver.GROUP_COORDINATOR, commit.producerId(), commit.producerEpoch());
+      case WriteTxnMarkersRequestData write ->
+          write.markers().stream()
+              .filter(each -> each.transactionVersion() < TransactionVersion.TV_2.featureLevel())
+              .map(each -> new Claim(Receiver.LEADER, each.producerId(), each.producerEpoch()))
+              .toList();
+      default -> List.of();
+    };
+  }
+
+  private static List<Claim> one(Receiver receiver, long producerId, short epoch) {
+    return List.of(new Claim(receiver, producerId, epoch));
+  }
+}

@@ -1,0 +1,147 @@
+package io.tidelog.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.RawClient;
+import java.io.IOException;
+import java.util.List;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A producer of transaction version 1 has retried a request on a second connection. The first
+ * attempt arrives in the middle of its next transaction.
+ */
+class LateTransactionRequestsTest extends WithBroker {
+  private static final int VERSION = 3;
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  private Topic topic;
+  private TransactionClient first;
+  private TransactionClient second;
+  private int sequence;
+
+  @BeforeEach
+  void begin() throws IOException {
+    topic = broker.create(ORDERS.topic());
+    first = new TransactionClient(broker.connect(), "id", VERSION);
+    assertThat(first.start()).isEqualTo(Errors.NONE);
+    writeIn(first);
+    second = reconnect();
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    first.close();
+    second.close();
+  }
+
+  @Test
+  void a_late_commit_does_not_end_the_next_transaction() throws IOException {
+    assertThat(second.commit()).isEqualTo(Errors.NONE);
+    writeIn(second);
+
+    assertThatIOException().isThrownBy(first::commit);
+
+    assertThat(second.abort()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void a_late_abort_does_not_end_the_next_transaction() throws IOException {
+    assertThat(second.abort()).isEqualTo(Errors.NONE);
+    writeIn(second);
+
+    assertThatIOException().isThrownBy(first::abort);
+
+    assertThat(second.commit()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void late_offsets_do_not_join_the_next_transaction() throws IOException {
+    assertThat(second.addOffsets("group")).isEqualTo(Errors.NONE);
+    assertThat(second.commitOffset("group", topic, 5)).isEqualTo(Errors.NONE);
+    assertThat(second.abort()).isEqualTo(Errors.NONE);
+    writeIn(second);
+    assertThat(second.addOffsets("group")).isEqualTo(Errors.NONE);
+
+    assertThatIOException().isThrownBy(() -> first.commitOffset("group", topic, 5));
+  }
+
+  @Test
+  void a_late_marker_does_not_end_the_next_transaction() throws IOException {
+    WriteTxnMarkersRequestData marker = abortMarker();
+    try (RawClient late = broker.connect();
+        RawClient retry = broker.connect()) {
+      assertThat(retry.errorOf(marker, 1)).isEqualTo(Errors.NONE);
+      writeIn(second);
+      long stable = broker.log(topic, 0).view().stable();
+
+      assertThatIOException().isThrownBy(() -> late.call(marker, 1));
+
+      assertThat(broker.log(topic, 0).view().stable()).isEqualTo(stable).isEqualTo(2);
+    }
+    assertThat(second.abort()).isEqualTo(Errors.NONE);
+  }
+
+  /** As librdkafka does. */
+  @Test
+  void the_offsets_can_have_an_older_connection_of_their_own() throws IOException {
+    assertThat(second.addOffsets("group")).isEqualTo(Errors.NONE);
+
+    assertThat(first.commitOffset("group", topic, 5)).isEqualTo(Errors.NONE);
+
+    assertThat(second.commit()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void a_client_that_still_used_the_older_connection_succeeds_on_a_new_one() throws IOException {
+    writeIn(second);
+    assertThatIOException().isThrownBy(first::commit);
+
+    try (TransactionClient third = reconnect()) {
+      assertThat(third.commit()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void a_new_epoch_can_use_the_older_connection() throws IOException {
+    assertThat(second.commit()).isEqualTo(Errors.NONE);
+    assertThat(first.start()).isEqualTo(Errors.NONE);
+    sequence = 0;
+
+    writeIn(first);
+
+    assertThat(first.commit()).isEqualTo(Errors.NONE);
+  }
+
+  private TransactionClient reconnect() throws IOException {
+    TransactionClient next = new TransactionClient(broker.connect(), "id", VERSION);
+    next.goOnAs(first.producerId(), first.epoch());
+    return next;
+  }
+
+  private void writeIn(TransactionClient producer) throws IOException {
+    assertThat(producer.add(ORDERS)).isEqualTo(Errors.NONE);
+    assertThat(producer.write(topic, 0, sequence++, "value").errorCode()).isZero();
+  }
+
+  private WriteTxnMarkersRequestData abortMarker() {
+    WritableTxnMarkerTopic partition =
+        new WritableTxnMarkerTopic().setName(ORDERS.topic()).setPartitionIndexes(List.of(0));
+    return new WriteTxnMarkersRequestData()
+        .setMarkers(
+            List.of(
+                new WritableTxnMarker()
+                    .setProducerId(first.producerId())
+                    .setProducerEpoch(first.epoch())
+                    .setTopics(List.of(partition))));
+  }
+}
