@@ -29,13 +29,14 @@ install_gate_tools() { install_tools_for "$(test_files | xargs grep -L '^@Tag("l
 # run_gate -Dkey=value...: after the build, only the tests with deadlines run at the normal priority.
 run_gate() {
   in_idle_time 10 .ci/build-last-release
-  in_idle_time 5 ./dev gate-scripts
+  in_idle_time 5 ./dev gate-tools
   maven -q -Pbench,conformance,coverage spotless:check "-DspotlessFiles=$(files_to_check quick)" package -DskipTests
   await_idle_work
   install_gate_tools # They are installed by now. This sets the PATH, and notes what is missing.
   export TEST_CLASS_ARCHIVE=$root/it/target/class-archive
   rm -rf "$TEST_CLASS_ARCHIVE"
   in_idle_time 0 .ci/create-class-archive "$TEST_CLASS_ARCHIVE"
+  in_idle_time 10 ./dev gate-scripts
   in_idle_time 10 ./dev lint quick
   in_idle_time 15 ./dev --built gate-checks $untimed -Dtest.fork.timeout.seconds=3600
   in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \

@@ -12,7 +12,7 @@ install_without_service() {
   service "$1" stop 2>/dev/null || true
 }
 
-# install_each PACKAGE...: a name that ends in ":service" gets install_without_service.
+# install_each PACKAGE...: a name that ends in ":service" gets install_without_service. Options go to apt-get.
 install_each() {
   local package plain=()
   for package; do
@@ -25,7 +25,8 @@ install_each() {
 }
 
 # Reads lines of a Debian package and the command or file that shows it is installed. As root on
-# Debian, installs the missing ones; otherwise adds them to $missing.
+# Debian, installs the missing ones; otherwise adds them to $missing. Its arguments are options of apt-get.
+# shellcheck disable=SC2120 # most callers have none
 install_packages() {
   local absent=() package command
   while read -r package command _; do
@@ -35,7 +36,7 @@ install_packages() {
   [ ${#absent[@]} -gt 0 ] || return 0
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     say "installing ${absent[*]%:service}"
-    { apt-get -qq update && install_each "${absent[@]}"; } >/dev/null && return 0
+    { apt-get -qq update && install_each "$@" "${absent[@]}"; } >/dev/null && return 0
     say "apt-get could not install them"
   fi
   missing="$missing ${absent[*]%:service}"
@@ -71,7 +72,8 @@ install_tools_for() {
   asked=$(with_helpers "$1" | xargs grep -ohF -f <(awk '!/^#/ { print $3 }' it/debian-packages) \
     -e S3Server.isInstalled -e site/build -e Prerequisite.NODE -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
   [ -n "$asked" ] || return 0
-  install_packages < <(grep -F "$asked" it/debian-packages)
+  # Chromium recommends a desktop, with daemons for printing and mDNS.
+  install_packages --no-install-recommends < <(grep -F "$asked" it/debian-packages)
   [[ $asked != *Prerequisite.NODE* ]] || install_node_clients
   [[ $asked != *site/build* ]] || install_site_tools
   [[ $asked != *S3Server* ]] || install_s3_server

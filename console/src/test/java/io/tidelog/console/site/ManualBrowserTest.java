@@ -1,4 +1,4 @@
-package io.tidelog.console;
+package io.tidelog.console.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
