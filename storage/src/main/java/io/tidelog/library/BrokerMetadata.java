@@ -20,27 +20,34 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The little that the library reads of a broker's metadata log, without a Kafka jar. It uses only
- * the first fields of three records, which are the same in all their versions.
+ * the first fields of five records, which are the same in all their versions.
  *
  * @param brokers the ids of the registered brokers
  * @param topicConfigs the configs that are set, by topic
+ * @param topicNames by topic id
  */
 @NullMarked
-record BrokerMetadata(Set<Integer> brokers, Map<String, Map<String, String>> topicConfigs) {
+record BrokerMetadata(
+    Set<Integer> brokers,
+    Map<String, Map<String, String>> topicConfigs,
+    Map<UUID, String> topicNames) {
   private static final Pattern SNAPSHOT = Pattern.compile("0[0-8][0-9]{18}-[0-9]{10}\\.checkpoint");
   private static final int REGISTER_BROKER = 0;
   private static final int UNREGISTER_BROKER = 1;
+  private static final int TOPIC = 2;
   private static final int CONFIG = 4;
+  private static final int REMOVE_TOPIC = 9;
   private static final int TOPIC_RESOURCE = 2;
 
   /** Reads the newest snapshot and the segments after it. Damage is left to the broker. */
   static BrokerMetadata scan(Disk disk, Path dataDirectory) throws IOException {
-    BrokerMetadata metadata = new BrokerMetadata(new HashSet<>(), new HashMap<>());
+    BrokerMetadata metadata = new BrokerMetadata(new HashSet<>(), new HashMap<>(), new HashMap<>());
     Path directory = dataDirectory.resolve(TopicPartition.METADATA.folderName());
     List<String> names = disk.isDirectory(directory) ? disk.list(directory) : List.of();
     Optional<String> snapshot =
@@ -83,12 +90,21 @@ record BrokerMetadata(Set<Integer> brokers, Map<String, Map<String, String>> top
       brokers.add(record.getInt());
     } else if (type == UNREGISTER_BROKER) {
       brokers.remove(record.getInt());
+    } else if (type == TOPIC) {
+      String name = text(record).orElseThrow();
+      topicNames.put(topicId(record), name);
+    } else if (type == REMOVE_TOPIC) {
+      topicConfigs.remove(topicNames.remove(topicId(record)));
     } else if (type == CONFIG && record.get() == TOPIC_RESOURCE) {
       Map<String, String> configs =
           topicConfigs.computeIfAbsent(text(record).orElseThrow(), topic -> new HashMap<>());
       String name = text(record).orElseThrow();
       text(record).ifPresentOrElse(value -> configs.put(name, value), () -> configs.remove(name));
     }
+  }
+
+  private static UUID topicId(ByteBuffer record) {
+    return new UUID(record.getLong(), record.getLong());
   }
 
   private static Optional<String> text(ByteBuffer record) {

@@ -138,19 +138,23 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
   public long offsetAt(long timestampMs) throws IOException {
     requireOpen();
     long found = partition.batchAtOrAfter(timestampMs, partition.startOffset());
-    // A segment that is missing just before that batch may have had an earlier match.
-    boolean beginsSegment = partition.segmentOf(found).baseOffset() == found;
+    // Segments that are missing just before that batch may have had an earlier match.
+    long from = found == partition.startOffset() ? startOffset() : partition.gapBefore(found);
     RecordReader reader =
         new RecordReader(
             new FileSource(partition, Isolation.READ_UNCOMMITTED, owner),
-            beginsSegment ? Math.max(startOffset(), found - 1) : found,
+            from,
             Long.MAX_VALUE,
             RecordReader.Missed.IGNORED);
-    while (reader.fill()) {
-      LogRecord record = reader.remove();
-      if (record.timestamp().toEpochMilli() >= timestampMs) {
-        return endOffsetUpTo(record.offset());
+    try {
+      while (reader.fill()) {
+        LogRecord record = reader.remove();
+        if (record.timestamp().toEpochMilli() >= timestampMs) {
+          return endOffsetUpTo(record.offset());
+        }
       }
+    } catch (RecordReader.Unreadable thrownAgainByTheCallersReader) {
+      return endOffsetUpTo(reader.position());
     }
     return endOffset();
   }

@@ -343,12 +343,27 @@ class ReadOnlyTest {
     Log log = read();
     RecordReader reader = log.readFrom(log.startOffset());
     assertThatThrownBy(reader::take).hasMessageContaining("offsets 0 to 2 are missing");
-    assertThatThrownBy(() -> log.readFrom(Instant.EPOCH)).hasMessageContaining("are missing");
+    assertThat(log.readFrom(Instant.EPOCH).position()).isZero();
     assertThat(reader.skipCorrupt()).isEqualTo(3);
     assertThat(offsets(reader)).containsExactly(3L, 4L, 5L, 6L, 7L);
 
     new Repair(disk, DATA, VerifyOptions.batches()).apply(Path.of("/quarantine"), step -> {});
     assertThat(offsets(read().readFrom(0))).containsExactly(3L, 4L, 5L, 6L, 7L);
+  }
+
+  @Test
+  void a_search_by_time_stops_where_a_segment_is_missing_before_its_result() throws Exception {
+    Log log = library.open().log("orders", LogOptions.defaults().segmentBytes(4096));
+    for (int i = 0; i < 8; i++) {
+      log.append(NewRecord.of("k", "v".repeat(1000)).withTimestamp(Instant.ofEpochSecond(i)));
+    }
+    library.close();
+    deleteSegment(3);
+
+    RecordReader reader = read().readFrom(Instant.ofEpochSecond(4));
+
+    assertThatThrownBy(reader::take).hasMessageContaining("offsets 3 to 5 are missing");
+    assertThat(read().readFrom(Instant.ofEpochSecond(7)).take().offset()).isEqualTo(7);
   }
 
   @ParameterizedTest

@@ -261,7 +261,9 @@ final class FilePartition implements PartitionData {
 
   @Override
   public long offsetAtTime(long timestampMs) throws IOException {
-    return recordAtTime(timestampMs, ask(files -> batchAtTime(files, timestampMs), endOffset()));
+    long found = ask(files -> batchAtTime(files, timestampMs), endOffset());
+    boolean isFirst = ask(files -> found == files.startOffset(), false);
+    return recordAtTime(timestampMs, isFirst ? startOffset() : found); // Shows a lost start.
   }
 
   /** Passes corrupt ranges. */

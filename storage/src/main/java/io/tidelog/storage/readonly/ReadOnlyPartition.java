@@ -253,6 +253,17 @@ public final class ReadOnlyPartition {
         .getValue();
   }
 
+  /** Where the gap between two segments begins that ends at an offset; else that offset. */
+  public long gapBefore(long offset) throws IOException {
+    if (offset <= startOffset || !segments.containsKey(offset)) {
+      return offset;
+    }
+    try (OpenedSegment opened = OpenedSegment.of(segmentOf(offset - 1))) {
+      SegmentEnd end = new SegmentEnd(opened, recoveryPoint);
+      return end.tail().isPresent() ? offset : Math.clamp(end.nextOffset(), startOffset, offset);
+    }
+  }
+
   /**
    * The invalid bytes after the log end offset, which a startup truncates. They have offsets only
    * if they begin with a plausible header.
