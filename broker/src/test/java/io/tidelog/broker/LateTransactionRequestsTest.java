@@ -76,6 +76,44 @@ class LateTransactionRequestsTest extends WithBroker {
   }
 
   @Test
+  void offsets_that_were_given_up_without_a_retry_do_not_join_it_either() throws IOException {
+    assertThat(second.addOffsets("group")).isEqualTo(Errors.NONE);
+    assertThat(second.abort()).isEqualTo(Errors.NONE);
+    writeIn(second);
+    assertThat(second.addOffsets("group")).isEqualTo(Errors.NONE);
+
+    assertThatIOException().isThrownBy(() -> first.commitOffset("group", topic, 5));
+
+    try (TransactionClient third = reconnect()) {
+      assertThat(third.commitOffset("group", topic, 7)).isEqualTo(Errors.NONE);
+      assertThat(third.commit()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void an_abort_with_offsets_closes_no_connection() throws IOException {
+    for (int offset = 0; offset < 2; offset++) {
+      writeIn(first);
+      assertThat(first.addOffsets("group")).isEqualTo(Errors.NONE);
+      assertThat(first.commitOffset("group", topic, offset)).isEqualTo(Errors.NONE);
+      assertThat(first.abort()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void a_new_coordinator_can_use_an_older_connection() throws IOException {
+    WriteTxnMarkersRequestData marker = abortMarker();
+    try (RawClient older = broker.connect();
+        RawClient newer = broker.connect()) {
+      assertThat(newer.errorOf(marker, 1)).isEqualTo(Errors.NONE);
+
+      marker.markers().getFirst().setCoordinatorEpoch(1);
+
+      assertThat(older.errorOf(marker, 1)).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
   void a_late_marker_does_not_end_the_next_transaction() throws IOException {
     WriteTxnMarkersRequestData marker = abortMarker();
     try (RawClient late = broker.connect();

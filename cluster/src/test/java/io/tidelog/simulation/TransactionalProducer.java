@@ -56,7 +56,7 @@ final class TransactionalProducer extends Producer {
   private Entry.Transaction transaction;
   private long beganMs;
 
-  /** The attempts of InitProducerId, whose late arrival no broker could detect. */
+  /** The attempts of InitProducerId, which must not arrive late. */
   private final List<Network.Call> attempts = new ArrayList<>();
 
   /** The partitions that protocol version 1 has added to the transaction. */

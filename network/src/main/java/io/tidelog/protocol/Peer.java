@@ -54,6 +54,11 @@ public final class Peer {
     return serialNumber;
   }
 
+  /** Higher than that of every connection so far. */
+  public static long nextSerialNumber() {
+    return CREATED.get() + 1;
+  }
+
   public String connectionId() {
     return connectionId;
   }

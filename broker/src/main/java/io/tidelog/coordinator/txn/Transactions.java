@@ -15,6 +15,8 @@ import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.storage.producer.ActiveProducer;
 import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.util.ArrayList;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -76,6 +79,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private final TransactionResolver resolver;
   private final Map<Long, Integer> usedEpochs = new ConcurrentHashMap<>();
 
+  private volatile Consumer<EndTransactionMarker> onAbortWithoutOffsets = _ -> {};
+
   /** Null on a single node. */
   private final OtherBrokers others;
 
@@ -84,9 +89,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     this.settings = settings;
     this.limits = new TransactionLimits(topics);
     this.ids = node.control().producerIds();
-    this.markers =
-        new MarkerWriter(
-            topics, (partition, marker) -> offsetMarkers.get().apply(partition, marker));
+    this.markers = new MarkerWriter(topics, this::writeOffsetMarker);
     this.others = node.cluster().isEmpty() ? null : new OtherBrokers(node.leaders());
     this.host =
         new LazyCoordinator<>(
@@ -99,6 +102,25 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                 RunningTransactions.start(
                     topic, node, settings, ids, this::writeMarkers, gate, around, executor));
     this.resolver = new TransactionResolver(node, markers, this::inquire, around);
+  }
+
+  private CompletableFuture<Void> writeOffsetMarker(
+      TopicPartition partition, EndTransactionMarker marker) {
+    if (marker.outcome() == Outcome.ABORT
+        && marker.protocol() != TransactionProtocol.V2
+        && !hasOpenTransaction(partition, marker.producerId())) {
+      onAbortWithoutOffsets.accept(marker);
+    }
+    return offsetMarkers.get().apply(partition, marker);
+  }
+
+  private boolean hasOpenTransaction(TopicPartition partition, long producerId) {
+    return topics
+        .find(partition.topic())
+        .flatMap(topic -> topic.partition(partition.partition()))
+        .flatMap(found -> found.activeProducer(producerId))
+        .filter(producer -> producer.transactionStart().isPresent())
+        .isPresent();
   }
 
   private Map<TopicPartition, CompletableFuture<Void>> writeMarkers(
@@ -140,6 +162,14 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   public void setOffsetMarkerWriter(
       BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> writer) {
     offsetMarkers.set(writer);
+  }
+
+  /**
+   * Sets what gets the ABORT marker of a transaction of version 1 that has added a group on this
+   * broker, and stored no offsets. It runs before the next transaction can begin.
+   */
+  public void onAbortWithoutOffsets(Consumer<EndTransactionMarker> listener) {
+    onAbortWithoutOffsets = listener;
   }
 
   /**

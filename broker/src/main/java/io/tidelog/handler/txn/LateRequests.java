@@ -1,8 +1,10 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.storage.producer.EndTransactionMarker;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -30,12 +32,13 @@ final class LateRequests {
   /** Beyond this number, the sender that has been idle for the longest time is forgotten. */
   private static final int MAX_SENDERS = 10_000;
 
+  private static final KafkaPrincipal ANYONE = new KafkaPrincipal("", "");
   private static final Logger LOG = LoggerFactory.getLogger(LateRequests.class);
 
   private final PeerFaults faults = new PeerFaults(LOG::info, System::nanoTime);
 
-  /** The serial number of each sender's newest connection. Guarded by this. */
-  private final SequencedMap<Sender, Long> newest = new LinkedHashMap<>();
+  /** The serial number of the oldest connection that each sender may use. Guarded by this. */
+  private final SequencedMap<Sender, Long> oldest = new LinkedHashMap<>();
 
   /** A client can have a connection for each of these at the same time. */
   private enum Receiver {
@@ -44,7 +47,12 @@ final class LateRequests {
     LEADER
   }
 
-  private record Claim(Receiver receiver, long producerId, short epoch) {}
+  /** A marker has a coordinator epoch, because a new coordinator may have an older connection. */
+  private record Claim(Receiver receiver, long producerId, short epoch, int coordinatorEpoch) {
+    Claim(Receiver receiver, long producerId, short epoch) {
+      this(receiver, producerId, epoch, -1);
+    }
+  }
 
   /** With the principal, no other user can close a producer's connections. */
   private record Sender(KafkaPrincipal principal, Claim claim) {}
@@ -58,25 +66,39 @@ final class LateRequests {
         faults.log(
             request.peer(),
             "late request",
-            () -> "Dropped " + request + ": its sender has since used a newer connection.");
+            () ->
+                "Dropped "
+                    + request
+                    + ", which may belong to an earlier transaction. A client that still needs it retries on a new connection.");
         responder.closeConnection();
       }
     };
+  }
+
+  /** The producer has given up its offset commit, which may still be on any open connection. */
+  synchronized void abortedWithoutOffsets(EndTransactionMarker marker) {
+    Claim claim = new Claim(Receiver.GROUP_COORDINATOR, marker.producerId(), marker.epoch());
+    remember(new Sender(ANYONE, claim), Peer.nextSerialNumber());
   }
 
   private synchronized boolean admit(Request request, List<Claim> claims) {
     long connection = request.peer().serialNumber();
     for (Claim claim : claims) {
       Sender sender = new Sender(request.peer().principal(), claim);
-      if (newest.getOrDefault(sender, connection) > connection) {
+      if (connection < oldest.getOrDefault(sender, 0L)
+          || connection < oldest.getOrDefault(new Sender(ANYONE, claim), 0L)) {
         return false;
       }
-      newest.putLast(sender, connection);
-      if (newest.size() > MAX_SENDERS) {
-        newest.pollFirstEntry();
-      }
+      remember(sender, connection);
     }
     return true;
+  }
+
+  private void remember(Sender sender, long connection) {
+    oldest.putLast(sender, connection);
+    if (oldest.size() > MAX_SENDERS) {
+      oldest.pollFirstEntry();
+    }
   }
 
   /** Empty for transaction version 2, whose epochs fence a late request. */
@@ -100,7 +122,12 @@ final class LateRequests {
       case WriteTxnMarkersRequestData write ->
           write.markers().stream()
               .filter(each -> each.transactionVersion() < TransactionVersion.TV_2.featureLevel())
-              .map(each -> new Claim(Receiver.LEADER, each.producerId(), each.producerEpoch()))
+              .map(each ->
+                  new Claim(
+                      Receiver.LEADER,
+                      each.producerId(),
+                      each.producerEpoch(),
+                      each.coordinatorEpoch()))
               .toList();
       default -> List.of();
     };
