@@ -137,13 +137,11 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
   @Override
   public long offsetAt(long timestampMs) throws IOException {
     requireOpen();
-    long found = partition.batchAtOrAfter(timestampMs, partition.startOffset());
-    // Segments that are missing just before that batch may have had an earlier match.
-    long from = found == partition.startOffset() ? startOffset() : partition.gapBefore(found);
+    long from = partition.gapOrBatchAtOrAfter(timestampMs, partition.startOffset());
     RecordReader reader =
         new RecordReader(
             new FileSource(partition, Isolation.READ_UNCOMMITTED, owner),
-            from,
+            Math.max(startOffset(), from),
             Long.MAX_VALUE,
             RecordReader.Missed.IGNORED);
     try {

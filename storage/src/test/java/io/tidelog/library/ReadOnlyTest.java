@@ -24,6 +24,7 @@ import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -351,19 +352,33 @@ class ReadOnlyTest {
     assertThat(offsets(read().readFrom(0))).containsExactly(3L, 4L, 5L, 6L, 7L);
   }
 
-  @Test
-  void a_search_by_time_stops_where_a_segment_is_missing_before_its_result() throws Exception {
-    Log log = library.open().log("orders", LogOptions.defaults().segmentBytes(4096));
-    for (int i = 0; i < 8; i++) {
-      log.append(NewRecord.of("k", "v".repeat(1000)).withTimestamp(Instant.ofEpochSecond(i)));
+  @ParameterizedTest
+  @CsvSource({"false, 3", "true, 3", "true, 0"})
+  void a_search_by_time_stops_where_a_segment_is_missing_before_its_result(
+      boolean isCompacted, long missing, @TempDir Path data) throws Exception {
+    LogOptions options = LogOptions.defaults().segmentBytes(4096);
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("orders", isCompacted ? options.compacted() : options);
+      // Compaction removes the first record of each segment, and no two of them fit into one.
+      for (int i = 0; i < 11; i++) {
+        String key = i % 3 == 0 ? "replaced" : "k" + i;
+        log.append(NewRecord.of(key, "v".repeat(1000)).withTimestamp(Instant.ofEpochSecond(i)));
+      }
+      if (isCompacted) {
+        log.compact();
+        assertThat(log.readFrom(missing + 3).take().offset()).isEqualTo(missing + 4);
+      }
     }
-    library.close();
-    deleteSegment(3);
+    Files.delete(SegmentFiles.path(data.resolve("orders-0"), missing, SegmentFiles.LOG));
 
-    RecordReader reader = read().readFrom(Instant.ofEpochSecond(4));
+    try (LogDirectory files = LogDirectory.openReadOnly(data)) {
+      Log log = files.log("orders");
+      RecordReader reader = log.readFrom(Instant.ofEpochSecond(missing + 1));
 
-    assertThatThrownBy(reader::take).hasMessageContaining("offsets 3 to 5 are missing");
-    assertThat(read().readFrom(Instant.ofEpochSecond(7)).take().offset()).isEqualTo(7);
+      assertThatThrownBy(reader::take)
+          .hasMessageContaining("offsets %d to %d are missing", missing, missing + 2);
+      assertThat(log.readFrom(Instant.ofEpochSecond(8)).take().offset()).isEqualTo(8);
+    }
   }
 
   @ParameterizedTest

@@ -262,15 +262,14 @@ final class FilePartition implements PartitionData {
   @Override
   public long offsetAtTime(long timestampMs) throws IOException {
     long found = ask(files -> batchAtTime(files, timestampMs), endOffset());
-    boolean isFirst = ask(files -> found == files.startOffset(), false);
-    return recordAtTime(timestampMs, isFirst ? startOffset() : found); // Shows a lost start.
+    return recordAtTime(timestampMs, Math.max(startOffset(), found));
   }
 
   /** Passes corrupt ranges. */
   private static long batchAtTime(ReadOnlyPartition files, long timestampMs) throws IOException {
     for (long from = files.startOffset(); ; ) {
       try {
-        return files.batchAtOrAfter(timestampMs, from);
+        return files.gapOrBatchAtOrAfter(timestampMs, from);
       } catch (LostOffsetsException lost) {
         from = lost.stretch().part().endOffset();
       }

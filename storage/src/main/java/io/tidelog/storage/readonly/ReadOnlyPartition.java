@@ -253,17 +253,6 @@ public final class ReadOnlyPartition {
         .getValue();
   }
 
-  /** Where the gap between two segments begins that ends at an offset; else that offset. */
-  public long gapBefore(long offset) throws IOException {
-    if (offset <= startOffset || !segments.containsKey(offset)) {
-      return offset;
-    }
-    try (OpenedSegment opened = OpenedSegment.of(segmentOf(offset - 1))) {
-      SegmentEnd end = new SegmentEnd(opened, recoveryPoint);
-      return end.tail().isPresent() ? offset : Math.clamp(end.nextOffset(), startOffset, offset);
-    }
-  }
-
   /**
    * The invalid bytes after the log end offset, which a startup truncates. They have offsets only
    * if they begin with a plausible header.
@@ -364,9 +353,34 @@ public final class ReadOnlyPartition {
    *     batch
    */
   public long batchAtOrAfter(long timestampMs, long from) throws IOException {
-    long[] found = {endOffset};
+    return Math.max(from, search(timestampMs, from).offset());
+  }
+
+  /**
+   * Like {@link #batchAtOrAfter}, but where the gap begins if that batch follows one between
+   * segments. A missing segment may have had an earlier match, and a read from there reports it.
+   * The result can be as low as {@link #expectedStartOffset}.
+   */
+  public long gapOrBatchAtOrAfter(long timestampMs, long from) throws IOException {
+    Match match = search(timestampMs, from);
+    long base = segmentOf(match.offset()).baseOffset();
+    if (!match.beginsSegment()) {
+      return Math.max(from, match.offset());
+    } else if (base <= startOffset) {
+      return from <= startOffset ? expectedStartOffset : Math.max(from, match.offset());
+    }
+    try (OpenedSegment opened = OpenedSegment.of(segmentOf(base - 1))) {
+      SegmentEnd end = new SegmentEnd(opened, recoveryPoint);
+      return Math.max(from, end.tail().isPresent() ? base : Math.min(base, end.nextOffset()));
+    }
+  }
+
+  private record Match(long offset, boolean beginsSegment) {}
+
+  private Match search(long timestampMs, long from) throws IOException {
+    List<Match> found = new ArrayList<>(1);
     BatchCursor cursor = new BatchCursor(this, from);
-    while (found[0] == endOffset && cursor.offset() < endOffset) {
+    while (found.isEmpty() && cursor.offset() < endOffset) {
       ListedSegment segment = segmentOf(cursor.offset());
       try (OpenedSegment opened = OpenedSegment.of(segment)) {
         LogPart rest = TimeHint.of(segment, opened, timestampMs).rest();
@@ -378,10 +392,14 @@ public final class ReadOnlyPartition {
           LargeBatches.ALL,
           walk -> {
             RecordBatch batch = walk.batch();
-            found[0] = batch.maxTimestamp() < timestampMs ? endOffset : batch.baseOffset();
-            return found[0] == endOffset;
+            if (batch.maxTimestamp() >= timestampMs) {
+              found.add(new Match(batch.baseOffset(), walk.position() == 0));
+            }
+            return found.isEmpty();
           });
     }
-    return Math.max(from, found[0]);
+    return found.isEmpty()
+        ? new Match(endOffset, segments.containsKey(endOffset))
+        : found.getFirst();
   }
 }
