@@ -100,6 +100,20 @@ class LateTransactionRequestsTest extends WithBroker {
     }
   }
 
+  /** As after a rebalance. */
+  @Test
+  void an_abort_after_a_rejected_offset_commit_closes_no_connection() throws IOException {
+    Topic deleted = broker.create("deleted");
+    broker.delete(deleted);
+    assertThat(first.addOffsets("group")).isEqualTo(Errors.NONE);
+    assertThat(first.commitOffset("group", deleted, 5)).isNotEqualTo(Errors.NONE);
+    assertThat(first.abort()).isEqualTo(Errors.NONE);
+    writeIn(first);
+    assertThat(first.addOffsets("group")).isEqualTo(Errors.NONE);
+
+    assertThat(first.commitOffset("group", topic, 5)).isEqualTo(Errors.NONE);
+  }
+
   @Test
   void a_new_coordinator_can_use_an_older_connection() throws IOException {
     WriteTxnMarkersRequestData marker = abortMarker();

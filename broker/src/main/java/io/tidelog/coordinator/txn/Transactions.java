@@ -15,8 +15,6 @@ import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.storage.producer.ActiveProducer;
 import io.tidelog.storage.producer.EndTransactionMarker;
-import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
-import io.tidelog.storage.producer.TransactionProtocol;
 import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.util.ArrayList;
@@ -79,7 +77,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private final TransactionResolver resolver;
   private final Map<Long, Integer> usedEpochs = new ConcurrentHashMap<>();
 
-  private volatile Consumer<EndTransactionMarker> onAbortWithoutOffsets = _ -> {};
+  private volatile Consumer<EndTransactionMarker> beforeOffsetMarker = _ -> {};
 
   /** Null on a single node. */
   private final OtherBrokers others;
@@ -106,21 +104,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
 
   private CompletableFuture<Void> writeOffsetMarker(
       TopicPartition partition, EndTransactionMarker marker) {
-    if (marker.outcome() == Outcome.ABORT
-        && marker.protocol() != TransactionProtocol.V2
-        && !hasOpenTransaction(partition, marker.producerId())) {
-      onAbortWithoutOffsets.accept(marker);
-    }
+    beforeOffsetMarker.accept(marker);
     return offsetMarkers.get().apply(partition, marker);
-  }
-
-  private boolean hasOpenTransaction(TopicPartition partition, long producerId) {
-    return topics
-        .find(partition.topic())
-        .flatMap(topic -> topic.partition(partition.partition()))
-        .flatMap(found -> found.activeProducer(producerId))
-        .filter(producer -> producer.transactionStart().isPresent())
-        .isPresent();
   }
 
   private Map<TopicPartition, CompletableFuture<Void>> writeMarkers(
@@ -164,12 +149,9 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     offsetMarkers.set(writer);
   }
 
-  /**
-   * Sets what gets the ABORT marker of a transaction of version 1 that has added a group on this
-   * broker, and stored no offsets. It runs before the next transaction can begin.
-   */
-  public void onAbortWithoutOffsets(Consumer<EndTransactionMarker> listener) {
-    onAbortWithoutOffsets = listener;
+  /** Sets what gets each marker for a group on this broker, before the next transaction begins. */
+  public void beforeOffsetMarker(Consumer<EndTransactionMarker> listener) {
+    beforeOffsetMarker = listener;
   }
 
   /**

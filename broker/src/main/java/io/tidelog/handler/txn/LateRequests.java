@@ -5,9 +5,13 @@ import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -39,6 +43,9 @@ final class LateRequests {
 
   /** The serial number of the oldest connection that each sender may use. Guarded by this. */
   private final SequencedMap<Sender, Long> oldest = new LinkedHashMap<>();
+
+  /** The producers whose open transaction has sent an offset commit. Guarded by this. */
+  private final SequencedSet<Claim> withOffsets = new LinkedHashSet<>();
 
   /** A client can have a connection for each of these at the same time. */
   private enum Receiver {
@@ -75,10 +82,20 @@ final class LateRequests {
     };
   }
 
-  /** The producer has given up its offset commit, which may still be on any open connection. */
-  synchronized void abortedWithoutOffsets(EndTransactionMarker marker) {
+  /**
+   * A transaction that had added a group ends. If it aborts and no offset commit has arrived, the
+   * producer has given one up, which may still come on any open connection.
+   */
+  void ended(EndTransactionMarker marker) {
+    if (marker.protocol() == TransactionProtocol.V2) {
+      return;
+    }
     Claim claim = new Claim(Receiver.GROUP_COORDINATOR, marker.producerId(), marker.epoch());
-    remember(new Sender(ANYONE, claim), Peer.nextSerialNumber());
+    synchronized (this) {
+      if (!withOffsets.remove(claim) && marker.outcome() == Outcome.ABORT) {
+        remember(new Sender(ANYONE, claim), Peer.nextSerialNumber());
+      }
+    }
   }
 
   private synchronized boolean admit(Request request, List<Claim> claims) {
@@ -90,6 +107,12 @@ final class LateRequests {
         return false;
       }
       remember(sender, connection);
+      if (claim.receiver() == Receiver.GROUP_COORDINATOR) {
+        withOffsets.addLast(claim);
+        if (withOffsets.size() > MAX_SENDERS) {
+          withOffsets.removeFirst();
+        }
+      }
     }
     return true;
   }

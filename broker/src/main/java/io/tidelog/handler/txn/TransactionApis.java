@@ -26,7 +26,7 @@ public final class TransactionApis {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
     LateRequests late = new LateRequests();
-    transactions.onAbortWithoutOffsets(late::abortedWithoutOffsets);
+    transactions.beforeOffsetMarker(late::ended);
     return Map.of(
         ApiKeys.INIT_PRODUCER_ID, new InitProducerIdHandler(node.control(), transactions, access),
         ApiKeys.ADD_PARTITIONS_TO_TXN,
