@@ -34,7 +34,8 @@ class ChurnTest {
           "io.tidelog.storage.producer.ProducerState",
           "io.tidelog.replica.Topic",
           "io.tidelog.metrics.TopicTraffic",
-          "io.tidelog.handler.fetch.FetchedPartition",
+          // One for each session. A leader can briefly hold a follower's old session too.
+          "io.tidelog.handler.fetch.FetchedPartitions",
           "io.tidelog.share.SharePartition",
           "io.tidelog.net.Connection");
 
