@@ -56,6 +56,7 @@ class TimeAndThreadsArePassedInTest {
           entry("cluster/KraftNode", SOURCE),
           entry("protocol/RequestFaults", LOG_RATE),
           entry("security/acl/AuditLog", LOG_RATE),
+          entry("handler/txn/LateRequests", LOG_RATE),
           entry("security/acl/PluginHost", PLUGINS),
           entry("security/acl/PluginThreads", PLUGINS),
           entry("net/LoopThreads", SOCKETS),
