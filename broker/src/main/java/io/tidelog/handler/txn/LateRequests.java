@@ -21,6 +21,7 @@ import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.server.common.TransactionVersion;
+import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * newer connection than the one that carries it. That connection is closed, and a client that still
  * uses it retries on a new one. Thread-safe.
  */
+@NullMarked
 final class LateRequests {
   /** Beyond this number, the sender that has been idle for the longest time is forgotten. */
   private static final int MAX_SENDERS = 10_000;
