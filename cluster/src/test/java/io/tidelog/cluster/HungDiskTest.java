@@ -154,7 +154,8 @@ class HungDiskTest {
           reached.get();
           hung = 1;
 
-          eventually().until(() -> state(cluster, 1).leader != 1);
+          // Until it leads, the successor could still fetch the released record.
+          eventually().until(() -> leads(cluster, 2) || leads(cluster, 3));
         } finally {
           reached.complete(null);
           released.complete(null);
@@ -343,6 +344,11 @@ class HungDiskTest {
 
   private static MetadataImage image(TestCluster cluster, int hungNode) {
     return cluster.broker(hungNode % 3 + 1).internals().node().cache().image();
+  }
+
+  private static boolean leads(TestCluster cluster, int id) {
+    var topic = cluster.broker(id).internals().node().cache().find("t").orElseThrow();
+    return topic.partition(0).orElseThrow().isStillLeader();
   }
 
   private static PartitionRegistration state(TestCluster cluster, int hungNode) {
