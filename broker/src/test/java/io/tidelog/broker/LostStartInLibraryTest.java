@@ -12,6 +12,7 @@ import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,24 @@ class LostStartInLibraryTest {
   @ParameterizedTest
   @CsvSource({"compact, 0", "'compact,delete', 1", ", 1"})
   void only_the_policy_of_the_current_topic_counts(String policy, long start) throws IOException {
+    writeAndLoseTheFirstSegment(policy);
+
+    try (LogDirectory logs = LogDirectory.openReadOnly(directory)) {
+      assertThat(logs.log("orders").startOffset()).isEqualTo(start);
+    }
+  }
+
+  @Test
+  void an_unreadable_policy_does_not_hide_the_missing_start() throws IOException {
+    writeAndLoseTheFirstSegment("compact");
+    Files.writeString(directory.resolve("orders-0/log-options"), "corrupt");
+
+    try (LogDirectory logs = LogDirectory.openReadOnly(directory)) {
+      assertThat(logs.log("orders").startOffset()).isZero();
+    }
+  }
+
+  private void writeAndLoseTheFirstSegment(String policy) throws IOException {
     Map<String, String> configs = new HashMap<>(Map.of("internal.segment.bytes", "1500"));
     configs.compute("cleanup.policy", (_, _) -> policy);
     try (TestBroker broker = TestBroker.start(BrokerSettings.embedded(directory));
@@ -36,9 +55,5 @@ class LostStartInLibraryTest {
       }
     }
     Files.delete(directory.resolve("orders-0/00000000000000000000.log"));
-
-    try (LogDirectory logs = LogDirectory.openReadOnly(directory)) {
-      assertThat(logs.log("orders").startOffset()).isEqualTo(start);
-    }
   }
 }

@@ -32,10 +32,7 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
 
   @Override
   public long startOffset() {
-    long expected = partition.expectedStartOffset();
-    return expected < partition.startOffset() && owner.compactsOnly(this)
-        ? expected
-        : partition.startOffset();
+    return partition.beginning(() -> owner.compactsOnly(this));
   }
 
   @Override
@@ -109,10 +106,7 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
 
     /** No broker or cursor is there to report a lost segment, so the read does. */
     private void requireIntended(long from, long to) throws IOException {
-      long baseOffset = partition.segmentOf(from).baseOffset();
-      boolean isLoss =
-          partition.files().isLoss(baseOffset, from, to) || !owner.mayBeCompacted(FileSource.this);
-      if (isLoss && !partition.isGivenUp(from, to)) {
+      if (partition.isLoss(from, to, owner.mayBeCompacted(FileSource.this))) {
         throw RecordReader.Unreadable.missing(directory(), from, to);
       }
     }

@@ -1,11 +1,13 @@
 package io.tidelog.library;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.ReadOnlyDisk;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.checkpoint.PartitionFolder;
 import io.tidelog.storage.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.journal.LeftJournal;
@@ -22,10 +24,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link LogDirectory} as it was at one moment, without a lock or a thread. Thread-safe. */
 @NullMarked
 final class ReadOnlyDirectory implements Directory {
+  private static final String POLICY = "cleanup.policy";
+
   private final Path path;
   private final String why;
   private final Disk disk;
@@ -38,6 +43,10 @@ final class ReadOnlyDirectory implements Directory {
       new KeptIndexes(failure ->
           System.getLogger(LogDirectory.class.getName()).log(System.Logger.Level.WARNING, failure));
   private volatile boolean isClosed;
+
+  /** By topic. Null until a gap or a missing start needs them. */
+  @GuardedBy("this")
+  private @Nullable Map<String, Map<String, String>> topicConfigs;
 
   /**
    * @param why a sentence fragment for those who try to write
@@ -96,7 +105,7 @@ final class ReadOnlyDirectory implements Directory {
         "Cannot write, use cursors or take a snapshot in %s: %s.".formatted(path, why));
   }
 
-  /** Whether compaction can explain a gap. The first call for a log may scan the metadata log. */
+  /** Whether compaction can explain a gap. The first call may scan the metadata log. */
   boolean mayBeCompacted(FileSource log) {
     TopicPartition name = log.name();
     // Without the checkpoints of its data directory, nothing shows a partition's history.
@@ -108,34 +117,39 @@ final class ReadOnlyDirectory implements Directory {
   /** Kafka adds the checkpoint's entry only after a compaction, and followers copy gaps. */
   private boolean mayBeCompactedByNow(FileSource log) {
     try {
-      boolean compacts = log.options().has(Option.COMPACTED) || policyOf(log).contains("compact");
+      boolean compacts = log.options().has(Option.COMPACTED) || policyOf(log).compacts();
       return RecoveryRules.mayHaveGaps(
           log.name(), compacts, new OffsetCheckpoint(disk, path, Kind.CLEANER).read());
-    } catch (IOException unreadable) {
+    } catch (IOException | IllegalArgumentException unreadable) {
       return true;
     }
   }
 
-  /** Whether the oldest records of a log are live, so that no retention explains their lack. */
+  /** Whether the oldest records of a log may be live, so that no retention explains their lack. */
   boolean compactsOnly(FileSource log) {
     return compactedOnly.computeIfAbsent(
         log.name(),
         _ -> {
           try {
-            String policy = policyOf(log);
-            return policy.contains("compact") && !policy.contains("delete");
-          } catch (IOException unreadable) {
-            return false;
+            return policyOf(log).compactsOnly();
+          } catch (IOException | IllegalArgumentException unreadable) {
+            return true;
           }
         });
   }
 
-  /** The topic's own {@code cleanup.policy}, or else that of the log's options. */
-  private String policyOf(FileSource log) throws IOException {
-    return BrokerMetadata.scan(disk, path)
-        .topicConfigs()
-        .getOrDefault(log.name().topic(), log.options().topicConfigs())
-        .getOrDefault("cleanup.policy", "");
+  /** Settings with the topic's own {@code cleanup.policy}, or else that of the log's options. */
+  private LogSettings policyOf(FileSource log) throws IOException {
+    String policy =
+        topicConfigs().getOrDefault(log.name().topic(), log.options().topicConfigs()).get(POLICY);
+    return policy == null ? LogSettings.DEFAULTS : LogSettings.of(Map.of(POLICY, policy));
+  }
+
+  private synchronized Map<String, Map<String, String>> topicConfigs() throws IOException {
+    if (topicConfigs == null) {
+      topicConfigs = BrokerMetadata.scan(disk, path).topicConfigs();
+    }
+    return topicConfigs;
   }
 
   Encoders encoders() {

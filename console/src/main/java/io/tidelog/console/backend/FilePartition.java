@@ -136,9 +136,7 @@ final class FilePartition implements PartitionData {
 
   @Override
   public long startOffset() throws IOException {
-    return ask(
-        files -> settings.compactsOnly() ? files.expectedStartOffset() : files.startOffset(),
-        Math.max(0, checkpoints.start()));
+    return ask(files -> files.beginning(settings::compactsOnly), Math.max(0, checkpoints.start()));
   }
 
   @Override
@@ -176,7 +174,7 @@ final class FilePartition implements PartitionData {
       while (copies.chunk.equals(Chunk.END) && cursor.offset() < files.endOffset()) {
         long from = cursor.offset();
         cursor.walk(SoundWalk.Trust.NONE, copies);
-        if (copies.chunk.equals(Chunk.END) && isLoss(files, from, cursor.offset())) {
+        if (copies.chunk.equals(Chunk.END) && files.isLoss(from, cursor.offset(), mayHaveGaps)) {
           return Chunk.Unreadable.missing(from, cursor.offset());
         }
       }
@@ -187,12 +185,6 @@ final class FilePartition implements PartitionData {
     return copies.chunk.equals(Chunk.END) && torn.isPresent() && offset <= files.endOffset()
         ? unreadable(files, torn.get().endingAt(files.endOffset() + 1))
         : copies.chunk;
-  }
-
-  /** Whether a broker would stop its consumers at this gap after a segment. */
-  private boolean isLoss(ReadOnlyPartition files, long from, long to) throws IOException {
-    return (!mayHaveGaps || files.files().isLoss(files.segmentOf(from).baseOffset(), from, to))
-        && !files.isGivenUp(from, to);
   }
 
   /** Collects the batches of one read. */

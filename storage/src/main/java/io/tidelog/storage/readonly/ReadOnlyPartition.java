@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -234,6 +235,18 @@ public final class ReadOnlyPartition {
     return expectedStartOffset;
   }
 
+  /**
+   * Where a read from the beginning starts. The oldest records of a log that is only compacted are
+   * live, so there it starts at missing segments, and reports them.
+   *
+   * @param compactsOnly asked only if the first segments are missing
+   */
+  public long beginning(BooleanSupplier compactsOnly) {
+    return expectedStartOffset < startOffset && compactsOnly.getAsBoolean()
+        ? expectedStartOffset
+        : startOffset;
+  }
+
   public long endOffset() {
     return endOffset;
   }
@@ -265,8 +278,19 @@ public final class ReadOnlyPartition {
     return recoveryPoint;
   }
 
+  /**
+   * Whether a broker would stop its consumers at the gap {@code [from, to)}: neither compaction nor
+   * a repair explains it.
+   */
+  public boolean isLoss(long from, long to, boolean mayHaveGaps) throws IOException {
+    return (from < startOffset
+            || !mayHaveGaps
+            || files.isLoss(segmentOf(from).baseOffset(), from, to))
+        && !isGivenUp(from, to);
+  }
+
   /** Whether {@code repair} recorded the offsets in {@code [from, to)} as lost. */
-  public boolean isGivenUp(long from, long to) throws IOException {
+  boolean isGivenUp(long from, long to) throws IOException {
     return hasLostOffsets && files.isGivenUp(from, to);
   }
 
