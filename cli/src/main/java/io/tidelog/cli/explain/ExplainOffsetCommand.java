@@ -12,9 +12,13 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.readonly.Lookup;
 import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.recovery.RecoveryRules;
+import io.tidelog.storage.recovery.SavedOffsets;
 import io.tidelog.storage.scan.LogPart;
 import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.tools.explain.OffsetExplanation;
@@ -143,7 +147,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
         found.place() == Place.GAP || found.place() == Place.BELOW_START
             ? RecordedLoss.at(log, offset)
             : Optional.empty();
-    String why = loss.isPresent() ? lost(loss.get()) : why(found);
+    String why = loss.isPresent() ? lost(loss.get()) : why(log, offset, found);
     if (isTime) {
       Instant time = Instant.ofEpochMilli(point.number());
       why =
@@ -182,18 +186,38 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     return found.place() == Place.DAMAGED || unread.isPresent() ? ExitCode.FAILED : ExitCode.OK;
   }
 
-  /** The steps of a search pass a corrupt range, but the record may be in it. */
-  private static Optional<String> unreadBySearch(ReadOnlyPartition log, long timestampMs)
+  /** The steps of a search pass a corrupt range or a missing segment, which may have the record. */
+  private Optional<String> unreadBySearch(ReadOnlyPartition log, long timestampMs)
       throws IOException {
     try {
-      log.batchAtOrAfter(timestampMs, log.startOffset());
-      return Optional.empty();
+      long from = log.gapOrBatchAtOrAfter(timestampMs, log.startOffset());
+      long found = log.batchAtOrAfter(timestampMs, log.startOffset());
+      long to = Math.max(log.startOffset(), log.segmentOf(found).baseOffset());
+      return from < to ? missingBetween(log, from, to) : Optional.empty();
     } catch (LostOffsetsException lost) {
       LogPart part = lost.stretch().part();
       return Optional.of(
           " The search could not read %s, where the first such record may be. Run `tidelog verify`."
               .formatted(new OffsetRange(part.firstOffset(), part.endOffset()).describe()));
     }
+  }
+
+  private Optional<String> missingBetween(ReadOnlyPartition log, long gap, long to)
+      throws IOException {
+    LogSettings settings =
+        settings().map(SettingOptions.Known::settings).orElse(LogSettings.DEFAULTS);
+    Path data = log.files().folder().toAbsolutePath().getParent();
+    boolean mayHaveGaps =
+        RecoveryRules.mayHaveGaps(
+            log.name(),
+            settings.compacts(),
+            SavedOffsets.read(disk, data, (_, _) -> {}).of(Kind.CLEANER));
+    long from = Math.max(gap, log.beginning(settings::compactsOnly));
+    return from < to && log.isLoss(from, to, mayHaveGaps)
+        ? Optional.of(
+            " No segment has %s, where the first such record may have been. Run `tidelog verify`."
+                .formatted(new OffsetRange(from, to).describe()))
+        : Optional.empty();
   }
 
   private static String lost(RecordedLoss loss) {
@@ -204,7 +228,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
             Presentation.time(loss.time().toEpochMilli()));
   }
 
-  private String why(OffsetExplanation found) {
+  private String why(ReadOnlyPartition log, long offset, OffsetExplanation found) {
     return switch (found.place()) {
       case RECORD ->
           found.record().isPresent()
@@ -222,7 +246,11 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
                   .formatted(found.damage().orElseThrow().getMessage())
               : "The record is unreadable: %s. Restore the segment from a backup, or run `tidelog repair` to remove the corrupt range. A node of a cluster restores it from another replica; if none has it, run `tidelog cluster give-up`."
                   .formatted(found.damage().orElseThrow().getMessage());
-      case BELOW_START -> "The record was deleted: the offset is below the log start offset.";
+      case BELOW_START ->
+          offset < log.expectedStartOffset()
+              ? "The record was deleted: the offset is below the log start offset."
+              : "No segment has this offset, although the log started at %d: its oldest segments are missing. Run `tidelog verify`."
+                  .formatted(log.expectedStartOffset());
       case PAST_END -> "No record has this offset yet.";
     };
   }
@@ -237,17 +265,21 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   }
 
   private String causeOfGap() {
-    String unknown = "Compaction removed the record, or it was lost; run `tidelog verify`.";
+    Optional<SettingOptions.Known> known = settings();
+    if (known.isPresent() && known.get().settings().compacts()) {
+      return "The topic is compacted, so compaction probably removed the record.";
+    }
+    return known.isEmpty() || known.get().areAssumed()
+        ? "Compaction removed the record, or it was lost; run `tidelog verify`."
+        : "The topic has no cleanup.policy=compact, so the record was lost, unless the topic was compacted earlier or by a default in server.properties. Run `tidelog verify`.";
+  }
+
+  /** Empty if the metadata log is unreadable. */
+  private Optional<SettingOptions.Known> settings() {
     try {
-      SettingOptions.Known known = new SettingOptions().of(where, disk);
-      if (known.settings().compacts()) {
-        return "The topic is compacted, so compaction probably removed the record.";
-      }
-      return known.areAssumed()
-          ? unknown
-          : "The topic has no cleanup.policy=compact, so the record was lost, unless the topic was compacted earlier or by a default in server.properties. Run `tidelog verify`.";
+      return Optional.of(new SettingOptions().of(where, disk));
     } catch (IOException | CommandException unreadableMetadata) {
-      return unknown;
+      return Optional.empty();
     }
   }
 

@@ -286,6 +286,45 @@ class ExplainDirectoryTest {
   }
 
   @Test
+  void a_search_by_time_reports_the_missing_segment_that_it_passed(@TempDir Path own)
+      throws IOException {
+    writeThreeSegments(own);
+    Files.delete(own.resolve("orders-0/00000000000000000001.log"));
+
+    CommandRun run = explain("offset", "orders-0", "2023-11-14T22:13:21Z", "--dir=" + own);
+    assertThat(run.out())
+        .startsWith("offset offset=2 is=record")
+        .contains("No segment has offset 1,");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(explain("offset", "orders-0", "2020-01-01", "--dir=" + own).exitCode())
+        .isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void a_missing_first_segment_is_not_explained_as_a_deletion(@TempDir Path own)
+      throws IOException {
+    writeThreeSegments(own);
+    Files.delete(own.resolve("orders-0/00000000000000000000.log"));
+
+    assertThat(explain("offset", "orders-0", "0", "--dir=" + own).out())
+        .contains("the log started at 0: its oldest segments are missing");
+  }
+
+  /** Each has one record, a second after the last. */
+  private static void writeThreeSegments(Path directory) throws IOException {
+    LogSettings settings = LogSettings.of(Map.of("segment.bytes", "100", "retention.ms", "-1"));
+    try (LogStore store =
+        LogStore.open(directory, StoreSettings.of(_ -> settings, 300_000, 300_000, 60_000, 1))) {
+      PartitionLog opened =
+          store.create(new TopicPartition("orders", 0), new TopicId(1, 2), settings);
+      for (int i = 0; i < 3; i++) {
+        long timeMs = TIME_MS + i * 1000L;
+        append(opened, writer -> writer.append(timeMs, utf8("k"), utf8("one")));
+      }
+    }
+  }
+
+  @Test
   void a_search_by_time_reports_the_corrupt_batch_that_it_passed(@TempDir Path copy)
       throws IOException {
     byte[] bytes = Files.readAllBytes(log);
