@@ -31,7 +31,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A client retries on a new connection. So a request is late if its sender has already used a
  * newer connection than the one that carries it. That connection is closed, and a client that still
- * uses it retries on a new one. Thread-safe.
+ * uses it retries on a new one.
+ *
+ * <p>An offset commit that its producer gives up has no retry. So if a transaction aborts before
+ * its first offset commit has arrived, that producer's offset commits are late on all connections
+ * that are open at that time. Thread-safe.
  */
 @NullMarked
 final class LateRequests {
@@ -111,9 +115,7 @@ final class LateRequests {
       remember(sender, connection);
       if (claim.receiver() == Receiver.GROUP_COORDINATOR) {
         withOffsets.addLast(claim);
-        if (withOffsets.size() > MAX_SENDERS) {
-          withOffsets.removeFirst();
-        }
+        limit(withOffsets);
       }
     }
     return true;
@@ -121,8 +123,12 @@ final class LateRequests {
 
   private void remember(Sender sender, long connection) {
     oldest.putLast(sender, connection);
-    if (oldest.size() > MAX_SENDERS) {
-      oldest.pollFirstEntry();
+    limit(oldest.sequencedKeySet());
+  }
+
+  private static void limit(SequencedSet<?> byLastUse) {
+    if (byLastUse.size() > MAX_SENDERS) {
+      byLastUse.removeFirst();
     }
   }
 
