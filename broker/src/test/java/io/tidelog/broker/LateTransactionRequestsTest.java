@@ -174,6 +174,28 @@ class LateTransactionRequestsTest extends WithBroker {
     assertThat(first.commit()).isEqualTo(Errors.NONE);
   }
 
+  @Test
+  void only_the_last_10000_senders_are_remembered() throws IOException {
+    try (TransactionClient third = reconnect();
+        TransactionClient others = reconnect()) {
+      writeIn(third);
+
+      commitAsUnknownProducers(others, 1_000_000, 9_990);
+      assertThatIOException().isThrownBy(first::commit);
+
+      commitAsUnknownProducers(others, 2_000_000, 10);
+      assertThat(second.commit()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  private static void commitAsUnknownProducers(TransactionClient client, long firstId, int count)
+      throws IOException {
+    for (int i = 0; i < count; i++) {
+      client.goOnAs(firstId + i, (short) 0);
+      assertThat(client.commit()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+    }
+  }
+
   private TransactionClient reconnect() throws IOException {
     TransactionClient next = new TransactionClient(broker.connect(), "id", VERSION);
     next.goOnAs(first.producerId(), first.epoch());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.checkpoint.OffsetCheckpoint;
 import io.tidelog.storage.checkpoint.SideFile;
 import io.tidelog.storage.ids.SegmentFiles;
@@ -24,6 +25,7 @@ import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -378,6 +380,31 @@ class ReadOnlyTest {
       assertThatThrownBy(reader::take)
           .hasMessageContaining("offsets %d to %d are missing", missing, missing + 2);
       assertThat(log.readFrom(Instant.ofEpochSecond(8)).take().offset()).isEqualTo(8);
+    }
+  }
+
+  @Test
+  void a_search_by_time_stops_at_a_malformed_batch(@TempDir Path data) throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      for (int i = 0; i < 3; i++) {
+        directory
+            .log("orders")
+            .append(NewRecord.of("k", "v").withTimestamp(Instant.ofEpochSecond(i)));
+      }
+    }
+    Path segment = SegmentFiles.path(data.resolve("orders-0"), 0, SegmentFiles.LOG);
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
+    int second = RecordBatch.at(bytes, 0).sizeBytes();
+    bytes.put(second + RecordBatch.HEADER_BYTES, (byte) 100); // the length of its record
+    bytes.putInt(second + RecordBatch.CRC_AT, (int) RecordBatch.at(bytes, second).computeCrc());
+    Files.write(segment, bytes.array());
+
+    try (LogDirectory files = LogDirectory.openReadOnly(data)) {
+      RecordReader reader = files.log("orders").readFrom(Instant.ofEpochSecond(1));
+
+      assertThatThrownBy(reader::take).hasMessageContaining("at offset 1");
+      reader.skipCorrupt();
+      assertThat(reader.take().offset()).isEqualTo(2);
     }
   }
 
