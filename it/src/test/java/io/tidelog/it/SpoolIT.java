@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link Spool} on a real file system of 64 MiB, with a heap of 32 MiB. */
+@Tag("long")
 class SpoolIT {
   @Test
   void a_spool_passes_far_more_than_its_disk_and_recovers_from_a_full_one(@TempDir Path work)

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -145,6 +146,7 @@ class ExplainGroupTest {
     }
 
     @Test
+    @Tag("long")
     @Order(Integer.MAX_VALUE)
     void a_partition_without_a_leader_is_named_and_the_total_says_that_it_lacks_it()
         throws Exception {

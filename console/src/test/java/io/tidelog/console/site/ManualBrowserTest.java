@@ -2,10 +2,12 @@ package io.tidelog.console.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tidelog.console.testing.Browser;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -16,12 +18,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The manual as {@code ./dev docs} builds it, below a path prefix on a plain file server. */
 class ManualBrowserTest {
@@ -71,13 +76,17 @@ class ManualBrowserTest {
         .allMatch(address -> address.startsWith(site));
   }
 
+  static List<Arguments> names() {
+    return Sample.oneOf(
+        List.of(
+            arguments("NOT_ENOUGH_REPLICAS", "docs/operate/troubleshooting.html"),
+            arguments("retention.ms", "docs/operate/retention.html"),
+            arguments("retention.ms", "docs/reference/configuration.html"),
+            arguments("sendfile", "docs/internals/how-the-log-works.html")));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "NOT_ENOUGH_REPLICAS, docs/operate/troubleshooting.html",
-    "retention.ms, docs/operate/retention.html",
-    "retention.ms, docs/reference/configuration.html",
-    "sendfile, docs/internals/how-the-log-works.html"
-  })
+  @MethodSource("names")
   void a_search_for_a_name_leads_to_its_page(String name, String page) {
     open("");
     browser.click("#local-search button");
@@ -98,6 +107,7 @@ class ManualBrowserTest {
     browser.awaitText("main", name);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @CsvSource({
     "messages not deleted after retention, docs/operate/retention.html",
@@ -132,14 +142,18 @@ class ManualBrowserTest {
     awaitPage("docs/start/install.html");
   }
 
+  static List<Arguments> pages() {
+    return Sample.oneOf(
+        List.of(
+            arguments("home", ""),
+            arguments("contents", "docs/"),
+            arguments("task", "docs/operate/cluster.html"),
+            arguments("table", "docs/reference/configuration.html#topic-configs"),
+            arguments("figures", "docs/internals/how-the-log-works.html")));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "home, ''",
-    "contents, docs/",
-    "task, docs/operate/cluster.html",
-    "table, docs/reference/configuration.html#topic-configs",
-    "figures, docs/internals/how-the-log-works.html"
-  })
+  @MethodSource("pages")
   void a_page_fits_a_phone_and_links_to_no_missing_file(String name, String page) {
     open(page);
     browser.screenshot(name);

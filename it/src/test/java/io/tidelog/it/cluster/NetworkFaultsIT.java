@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("cluster")
+@Tag("long")
 class NetworkFaultsIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;
@@ -31,55 +32,46 @@ class NetworkFaultsIT {
   }
 
   @Test
-  @Tag("long")
   void a_host_that_is_silent_within_its_session_loses_no_record_of_acks_1() throws Exception {
     run(Fault.SILENT_HOST);
   }
 
   @Test
-  @Tag("long")
   void a_producer_finds_the_new_leader_after_a_host_is_lost() throws Exception {
     run(Fault.LOST_HOST);
   }
 
   @Test
-  @Tag("long")
   void a_minority_with_the_active_controller_cannot_shrink_the_isr_to_itself() throws Exception {
     run(Fault.MINORITY);
   }
 
   @Test
-  @Tag("long")
   void the_cluster_commits_nothing_without_a_majority_and_recovers_by_itself() throws Exception {
     run(Fault.NO_MAJORITY);
   }
 
   @Test
-  @Tag("long")
   void the_loss_of_the_link_to_the_active_controller_deposes_a_leader() throws Exception {
     run(Fault.ONE_LINK);
   }
 
   @Test
-  @Tag("long")
   void a_leader_that_can_only_send_or_only_receive_is_replaced() throws Exception {
     run(Fault.ONE_WAY_PACKETS);
   }
 
   @Test
-  @Tag("long")
   void a_leader_behind_a_one_way_firewall_acknowledges_nothing_alone() throws Exception {
     run(Fault.ONE_WAY_CONNECTIONS);
   }
 
   @Test
-  @Tag("long")
   void a_slow_follower_leaves_the_isr_and_joins_it_again() throws Exception {
     run(Fault.SLOW_FOLLOWER);
   }
 
   @Test
-  @Tag("long")
   void health_accounts_for_the_clients_of_a_node_that_is_cut_off() throws Exception {
     run(Fault.CUT_OFF_BOOTSTRAP);
   }
