@@ -108,9 +108,7 @@ final class ReadOnlyDirectory implements Directory {
   /** Whether compaction can explain a gap. The first call may scan the metadata log. */
   boolean mayBeCompacted(FileSource log) {
     TopicPartition name = log.name();
-    // Without the checkpoints of its data directory, nothing shows a partition's history.
-    return !saved.partitions().contains(name)
-        || RecoveryRules.mayHaveGaps(name, /* compacts= */ false, saved.of(Kind.CLEANER))
+    return saved.mayHaveGaps(name, /* compacts= */ false)
         || compacted.computeIfAbsent(name, unknown -> mayBeCompactedByNow(log));
   }
 

@@ -383,6 +383,31 @@ class ReadOnlyTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"9, false", "3, true"})
+  void a_search_by_time_stops_at_a_missing_segment_before_the_end_or_an_empty_one(
+      long missing, boolean isNextEmpty, @TempDir Path data) throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("orders", LogOptions.defaults().segmentBytes(4096).compacted());
+      for (int i = 0; i < 11; i++) {
+        log.append(NewRecord.of("k" + i, "v".repeat(1000)).withTimestamp(Instant.ofEpochSecond(i)));
+      }
+    }
+    Path folder = data.resolve("orders-0");
+    Files.delete(SegmentFiles.path(folder, missing, SegmentFiles.LOG));
+    if (isNextEmpty) { // as compaction can leave it
+      for (String suffix : List.of(SegmentFiles.LOG, ".index", ".timeindex")) {
+        Files.write(SegmentFiles.path(folder, missing + 3, suffix), new byte[0]);
+      }
+    }
+
+    try (LogDirectory files = LogDirectory.openReadOnly(data)) {
+      RecordReader reader = files.log("orders").readFrom(Instant.ofEpochSecond(missing + 1));
+
+      assertThatThrownBy(reader::take).hasMessageContaining("offsets %d to", missing);
+    }
+  }
+
   @Test
   void a_search_by_time_stops_at_a_malformed_batch(@TempDir Path data) throws Exception {
     try (LogDirectory directory = LogDirectory.open(data)) {

@@ -12,12 +12,11 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.repair.SavedConfigs;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.readonly.ListedSegment;
 import io.tidelog.storage.readonly.Lookup;
 import io.tidelog.storage.readonly.ReadOnlyPartition;
-import io.tidelog.storage.recovery.RecoveryRules;
 import io.tidelog.storage.recovery.SavedOffsets;
 import io.tidelog.storage.scan.LogPart;
 import io.tidelog.storage.scan.LostOffsetsException;
@@ -190,10 +189,12 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   private Optional<String> unreadBySearch(ReadOnlyPartition log, long timestampMs)
       throws IOException {
     try {
-      long from = log.gapOrBatchAtOrAfter(timestampMs, log.startOffset());
+      long gap = log.gapOrBatchAtOrAfter(timestampMs, log.startOffset());
       long found = log.batchAtOrAfter(timestampMs, log.startOffset());
-      long to = Math.max(log.startOffset(), log.segmentOf(found).baseOffset());
-      return from < to ? missingBetween(log, from, to) : Optional.empty();
+      return (gap < found ? firstLoss(log, gap, found) : Optional.<OffsetRange>empty())
+          .map(lost ->
+              " No segment has %s, where the first such record may have been. Run `tidelog verify`."
+                  .formatted(lost.describe()));
     } catch (LostOffsetsException lost) {
       LogPart part = lost.stretch().part();
       return Optional.of(
@@ -202,22 +203,26 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     }
   }
 
-  private Optional<String> missingBetween(ReadOnlyPartition log, long gap, long to)
+  /** Among offsets that no batch has. */
+  private Optional<OffsetRange> firstLoss(ReadOnlyPartition log, long from, long to)
       throws IOException {
     LogSettings settings =
         settings().map(SettingOptions.Known::settings).orElse(LogSettings.DEFAULTS);
+    if (Math.max(from, log.beginning(settings::compactsOnly)) < log.startOffset()) {
+      return Optional.of(new OffsetRange(from, log.startOffset()));
+    }
     Path data = log.files().folder().toAbsolutePath().getParent();
     boolean mayHaveGaps =
-        RecoveryRules.mayHaveGaps(
-            log.name(),
-            settings.compacts(),
-            SavedOffsets.read(disk, data, (_, _) -> {}).of(Kind.CLEANER));
-    long from = Math.max(gap, log.beginning(settings::compactsOnly));
-    return from < to && log.isLoss(from, to, mayHaveGaps)
-        ? Optional.of(
-            " No segment has %s, where the first such record may have been. Run `tidelog verify`."
-                .formatted(new OffsetRange(from, to).describe()))
-        : Optional.empty();
+        SavedOffsets.read(disk, data, (_, _) -> {}).mayHaveGaps(log.name(), settings.compacts());
+    for (ListedSegment segment : log.segments()) {
+      if (from < segment.endOffset() && Math.min(log.endOffset(), segment.endOffset()) <= to) {
+        Optional<OffsetRange> loss = log.lossAfter(segment, mayHaveGaps);
+        if (loss.isPresent()) {
+          return loss;
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private static String lost(RecordedLoss loss) {
@@ -228,7 +233,8 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
             Presentation.time(loss.time().toEpochMilli()));
   }
 
-  private String why(ReadOnlyPartition log, long offset, OffsetExplanation found) {
+  private String why(ReadOnlyPartition log, long offset, OffsetExplanation found)
+      throws IOException {
     return switch (found.place()) {
       case RECORD ->
           found.record().isPresent()
@@ -239,7 +245,7 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
           isGivenUp(found)
               ? "The record was lost: no replica could supply it, and the offset was given up. Consumers skip it."
               : "Compaction removed the record from its batch.";
-      case GAP -> "No batch has this offset. " + causeOfGap();
+      case GAP -> "No batch has this offset. " + causeOfGap(log, offset);
       case DAMAGED ->
           isRemote(found)
               ? "The record is unreadable: %s. Restore the object in the remote store."
@@ -264,7 +270,11 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
         && found.batch().filter(Filler::is).isPresent();
   }
 
-  private String causeOfGap() {
+  private String causeOfGap(ReadOnlyPartition log, long offset) throws IOException {
+    Optional<OffsetRange> loss = log.lossAfter(log.segmentOf(offset), /* mayHaveGaps= */ true);
+    if (loss.isPresent() && loss.get().start() <= offset) {
+      return "A segment is missing here, so the record may be lost. Run `tidelog verify`.";
+    }
     Optional<SettingOptions.Known> known = settings();
     if (known.isPresent() && known.get().settings().compacts()) {
       return "The topic is compacted, so compaction probably removed the record.";

@@ -288,7 +288,7 @@ class ExplainDirectoryTest {
   @Test
   void a_search_by_time_reports_the_missing_segment_that_it_passed(@TempDir Path own)
       throws IOException {
-    writeThreeSegments(own);
+    writeThreeSegments(own, "delete");
     Files.delete(own.resolve("orders-0/00000000000000000001.log"));
 
     CommandRun run = explain("offset", "orders-0", "2023-11-14T22:13:21Z", "--dir=" + own);
@@ -303,16 +303,56 @@ class ExplainDirectoryTest {
   @Test
   void a_missing_first_segment_is_not_explained_as_a_deletion(@TempDir Path own)
       throws IOException {
-    writeThreeSegments(own);
+    writeThreeSegments(own, "delete");
     Files.delete(own.resolve("orders-0/00000000000000000000.log"));
 
     assertThat(explain("offset", "orders-0", "0", "--dir=" + own).out())
         .contains("the log started at 0: its oldest segments are missing");
   }
 
+  @Test
+  void a_search_by_time_reports_a_missing_last_segment(@TempDir Path own) throws IOException {
+    writeThreeSegments(own, "delete");
+    Files.delete(own.resolve("orders-0/00000000000000000002.log"));
+
+    CommandRun run = explain("offset", "orders-0", "2023-11-14T22:13:22Z", "--dir=" + own);
+    assertThat(run.out()).contains("No segment has offset 2,");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+  }
+
+  @Test
+  void a_gap_is_no_alarm_in_a_partition_without_its_checkpoints(
+      @TempDir Path own, @TempDir Path alone) throws IOException {
+    writeThreeSegments(own, "delete");
+    Files.delete(own.resolve("orders-0/00000000000000000001.log"));
+    Files.move(own.resolve("orders-0"), alone.resolve("orders-0"));
+
+    assertThat(explain("offset", "orders-0", "2023-11-14T22:13:21Z", "--dir=" + alone).exitCode())
+        .isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void a_missing_segment_is_not_blamed_on_compaction(@TempDir Path own) throws IOException {
+    writeThreeSegments(own, "compact");
+    Files.delete(own.resolve("orders-0/00000000000000000001.log"));
+
+    assertThat(explain("offset", "orders-0", "1", "--dir=" + own).out())
+        .contains("A segment is missing here");
+  }
+
   /** Each has one record, a second after the last. */
-  private static void writeThreeSegments(Path directory) throws IOException {
-    LogSettings settings = LogSettings.of(Map.of("segment.bytes", "100", "retention.ms", "-1"));
+  private static void writeThreeSegments(Path directory, String policy) throws IOException {
+    LogSettings settings =
+        LogSettings.of(
+            Map.of(
+                "segment.bytes",
+                "100",
+                "retention.ms",
+                "-1",
+                "cleanup.policy",
+                policy,
+                "min.compaction.lag.ms",
+                "" + Long.MAX_VALUE));
     try (LogStore store =
         LogStore.open(directory, StoreSettings.of(_ -> settings, 300_000, 300_000, 60_000, 1))) {
       PartitionLog opened =

@@ -5,6 +5,7 @@ import io.tidelog.disk.GuardedBy;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.storage.checkpoint.LostOffsets;
 import io.tidelog.storage.checkpoint.SnapshotMarker;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.producer.ProducerSnapshots;
@@ -381,25 +382,44 @@ public final class ReadOnlyPartition {
   }
 
   /**
-   * Like {@link #batchAtOrAfter}, but where the gap begins if that batch follows one between
-   * segments. A missing segment may have had an earlier match, and a read from there reports it.
-   * The result can be as low as {@link #expectedStartOffset}.
+   * Like {@link #batchAtOrAfter}, but where the gap begins if that batch, or the end of the log,
+   * follows one between segments. A missing segment may have had an earlier match, and a read from
+   * there reports it. The result can be as low as {@link #expectedStartOffset}.
    */
   public long gapOrBatchAtOrAfter(long timestampMs, long from) throws IOException {
     Match match = search(timestampMs, from);
-    long base = segmentOf(match.offset()).baseOffset();
-    if (!match.beginsSegment()) {
+    if (!match.followsSegment()) {
       return Math.max(from, match.offset());
-    } else if (base <= startOffset) {
-      return from <= startOffset ? expectedStartOffset : Math.max(from, match.offset());
     }
-    try (OpenedSegment opened = OpenedSegment.of(segmentOf(base - 1))) {
+    long next = match.offset() < endOffset ? segmentOf(match.offset()).baseOffset() : endOffset;
+    for (ListedSegment before : segments.headMap(next, false).descendingMap().values()) {
+      if (before.sizeBytes() > 0) {
+        return Math.max(from, endOfBatches(before));
+      }
+    }
+    return from <= startOffset ? expectedStartOffset : from;
+  }
+
+  /** The gap after the last batch of a segment, if it {@link #isLoss is a loss}. */
+  public Optional<OffsetRange> lossAfter(ListedSegment segment, boolean mayHaveGaps)
+      throws IOException {
+    long from = Math.max(startOffset, endOfBatches(segment));
+    long to = Math.min(endOffset, segment.endOffset());
+    return from < to && isLoss(from, to, mayHaveGaps)
+        ? Optional.of(new OffsetRange(from, to))
+        : Optional.empty();
+  }
+
+  /** A corrupt tail counts as batches up to the next segment. */
+  private long endOfBatches(ListedSegment segment) throws IOException {
+    long limit = Math.min(endOffset, segment.endOffset());
+    try (OpenedSegment opened = OpenedSegment.of(segment)) {
       SegmentEnd end = new SegmentEnd(opened, recoveryPoint);
-      return Math.max(from, end.tail().isPresent() ? base : Math.min(base, end.nextOffset()));
+      return end.tail().isPresent() ? limit : Math.min(limit, end.nextOffset());
     }
   }
 
-  private record Match(long offset, boolean beginsSegment) {}
+  private record Match(long offset, boolean followsSegment) {}
 
   private Match search(long timestampMs, long from) throws IOException {
     List<Match> found = new ArrayList<>(1);
@@ -422,8 +442,6 @@ public final class ReadOnlyPartition {
             return found.isEmpty();
           });
     }
-    return found.isEmpty()
-        ? new Match(endOffset, segments.containsKey(endOffset))
-        : found.getFirst();
+    return found.isEmpty() ? new Match(endOffset, true) : found.getFirst();
   }
 }

@@ -156,6 +156,16 @@ public final class SavedOffsets {
   }
 
   /**
+   * Whether a reader of the files must allow for gaps from compaction. Nothing shows the history of
+   * a partition that the checkpoints do not list, such as one that was copied alone.
+   */
+  public boolean mayHaveGaps(TopicPartition partition, boolean compacts) {
+    return RecoveryRules.mayHaveGaps(partition, compacts, of(Kind.CLEANER))
+        || !(of(Kind.RECOVERY_POINT).containsKey(partition)
+            || of(Kind.LOG_START).containsKey(partition));
+  }
+
+  /**
    * A partition's state. A high watermark without a recovery point is ignored, because it may
    * belong to a deleted partition of the same name.
    */
