@@ -253,15 +253,25 @@ final class FilePartition implements PartitionData {
 
   @Override
   public long offsetAtTime(long timestampMs) throws IOException {
-    long found = ask(files -> batchAtTime(files, timestampMs), endOffset());
-    return recordAtTime(timestampMs, Math.max(startOffset(), found));
+    try {
+      long found =
+          ask(files -> files.gapOrBatchAtOrAfter(timestampMs, files.startOffset()), endOffset());
+      return recordAtTime(timestampMs, Math.max(startOffset(), found));
+    } catch (LostOffsetsException lost) {
+      return lost.stretch().part().firstOffset();
+    }
   }
 
-  /** Passes corrupt ranges. */
+  @Override
+  public long endAtTime(long timestampMs) throws IOException {
+    return recordAtTime(timestampMs, ask(files -> batchAtTime(files, timestampMs), endOffset()));
+  }
+
+  /** Passes corrupt ranges and missing segments. */
   private static long batchAtTime(ReadOnlyPartition files, long timestampMs) throws IOException {
     for (long from = files.startOffset(); ; ) {
       try {
-        return files.gapOrBatchAtOrAfter(timestampMs, from);
+        return files.batchAtOrAfter(timestampMs, from);
       } catch (LostOffsetsException lost) {
         from = lost.stretch().part().endOffset();
       }

@@ -46,8 +46,16 @@ public interface PartitionRecords {
   /** The unchecked header of the first batch that {@link #read} would return, if that is cheap. */
   Optional<RecordBatch> header(long offset) throws IOException;
 
-  /** The first offset whose timestamp is at or after a time, or else the end offset. */
+  /**
+   * The first offset whose timestamp is at or after a time, or else the end offset. If that offset
+   * may be in an unreadable range, where the range begins.
+   */
   long offsetAtTime(long timestampMs) throws IOException;
+
+  /** The same, but past such a range, so that a scan backward from there meets it. */
+  default long endAtTime(long timestampMs) throws IOException {
+    return offsetAtTime(timestampMs);
+  }
 
   /** The outcome for a transactional batch that is not a control batch. */
   Outcome outcome(RecordBatch batch) throws IOException;

@@ -104,7 +104,9 @@ record RecordQuery(
       return Math.min(offset.getAsLong(), Long.MAX_VALUE - 1) + past;
     }
     if (timeMs.isPresent()) {
-      return partition.offsetAtTime(timeMs.getAsLong() + past);
+      return isNewestFirst
+          ? partition.endAtTime(timeMs.getAsLong() + past)
+          : partition.offsetAtTime(timeMs.getAsLong());
     }
     return isNewestFirst ? Long.MAX_VALUE : 0;
   }

@@ -162,6 +162,37 @@ class DirectoryPagesTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"missing, 1", "missing, 3", "corrupt, 1"})
+  void a_search_by_time_meets_an_unreadable_range_in_both_orders(String damage, int offset)
+      throws IOException {
+    Path segment = directory.resolve("orders-0/%020d.log".formatted(offset));
+    try (TestConsole console = TestConsole.start(directory, Map.of())) {
+      Clients clients = new Clients(console);
+      clients.createTopic(
+          "orders", 1, Map.of("internal.segment.bytes", "1500", "retention.ms", "-1"));
+      try (var producer = clients.producer(Map.of())) {
+        for (int i = 0; i < 4; i++) {
+          join(producer.send(new ProducerRecord<>("orders", 0, T0 + i, "k", "x".repeat(1000))));
+        }
+      }
+    }
+    if (damage.equals("missing")) {
+      Files.delete(segment);
+    } else {
+      Files.write(segment, new byte[(int) Files.size(segment)]);
+    }
+
+    try (TestConsole console = TestConsole.onDirectory(directory)) {
+      for (String order : List.of("oldest", "newest")) {
+        String query = "/api/topics/orders/records?order=%s&time=%d".formatted(order, T0 + offset);
+        JsonNode first = new Clients(console).allRecords(query).getFirst();
+        assertThat(first.get("kind").asText()).as(order).isEqualTo("corrupt");
+        assertThat(first.get("offset").asLong()).as(order).isEqualTo(offset);
+      }
+    }
+  }
+
   @Test
   void corrupt_and_oversized_batches_are_entries_between_the_valid_records() throws IOException {
     Path rot = directory.resolve("rot-0");
