@@ -13,7 +13,6 @@ import io.tidelog.storage.log.LogClosedException;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.producer.EndTransactionMarker;
 import io.tidelog.storage.scan.CorruptLogException;
-import io.tidelog.storage.scan.LogPart;
 import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.view.LogSlice;
 import io.tidelog.storage.view.LogView;
@@ -28,7 +27,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 
 /** A partition of the running broker. It is read up to the high watermark, as a consumer would. */
@@ -198,15 +196,6 @@ final class LivePartition implements PartitionData {
 
   @Override
   public long offsetAtTime(long timestampMs) throws IOException {
-    return search(timestampMs, LogPart::firstOffset);
-  }
-
-  @Override
-  public long endAtTime(long timestampMs) throws IOException {
-    return search(timestampMs, LogPart::endOffset);
-  }
-
-  private long search(long timestampMs, ToLongFunction<LogPart> ofUnreadable) throws IOException {
     // The end comes first, so that it cannot include a newer record that arrives in between.
     long end = endOffset();
     try {
@@ -214,7 +203,7 @@ final class LivePartition implements PartitionData {
       long remote = await(partition.searchRemote(timestampMs)).offset();
       return remote >= 0 ? remote : found < 0 ? end : found;
     } catch (LostOffsetsException lost) {
-      return ofUnreadable.applyAsLong(lost.stretch().part());
+      return lost.stretch().part().firstOffset();
     } catch (CorruptLogException corrupt) {
       throw HttpException.conflict(
           "Partition %s cannot be searched by time: %s.".formatted(id(), corrupt.finding()));

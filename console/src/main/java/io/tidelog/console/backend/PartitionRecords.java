@@ -54,7 +54,12 @@ public interface PartitionRecords {
 
   /** The same, but past such a range, so that a scan backward from there meets it. */
   default long endAtTime(long timestampMs) throws IOException {
-    return offsetAtTime(timestampMs);
+    long offset = offsetAtTime(timestampMs);
+    return offset < endOffset()
+            && read(offset, 1) instanceof Chunk.Unreadable range
+            && range.corrupt()
+        ? range.nextOffset()
+        : offset;
   }
 
   /** The outcome for a transactional batch that is not a control batch. */

@@ -184,12 +184,19 @@ class DirectoryPagesTest {
     }
 
     try (TestConsole console = TestConsole.onDirectory(directory)) {
-      for (String order : List.of("oldest", "newest")) {
-        String query = "/api/topics/orders/records?order=%s&time=%d".formatted(order, T0 + offset);
-        JsonNode first = new Clients(console).allRecords(query).getFirst();
-        assertThat(first.get("kind").asText()).as(order).isEqualTo("corrupt");
-        assertThat(first.get("offset").asLong()).as(order).isEqualTo(offset);
-      }
+      assertSearchesBeginWithCorrupt(console, offset);
+    }
+    try (TestConsole console = TestConsole.start(directory, Map.of())) {
+      assertSearchesBeginWithCorrupt(console, offset);
+    }
+  }
+
+  private static void assertSearchesBeginWithCorrupt(TestConsole console, int offset) {
+    for (String order : List.of("oldest", "newest")) {
+      String query = "/api/topics/orders/records?order=%s&time=%d".formatted(order, T0 + offset);
+      List<JsonNode> records = new Clients(console).allRecords(query);
+      assertThat(column(records, "/kind")).as(order).startsWith("corrupt");
+      assertThat(column(records, "/offset")).as(order).startsWith("" + offset);
     }
   }
 

@@ -28,7 +28,6 @@ import io.tidelog.storage.view.BrokenInvariant;
 import io.tidelog.storage.view.LogChangedException;
 import io.tidelog.storage.view.LogSlice;
 import io.tidelog.storage.view.LogView;
-import io.tidelog.storage.view.OffsetAtTime;
 import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.util.Collection;
@@ -529,11 +528,9 @@ public final class LogHealing implements Healing {
   }
 
   @Override
-  public OffsetAtTime notPastLost(OffsetAtTime found) {
-    OffsetRange before = rangeAfter(found.offset() - 1);
-    return before == null || before.end() != found.offset()
-        ? found
-        : new OffsetAtTime(before.start(), found.timestampMs(), log.epochAt(before.start()));
+  public OffsetRange lastLostBelow(long offset) {
+    OffsetRanges below = ranges().below(offset);
+    return below.isEmpty() ? null : below.getLast();
   }
 
   /** The markers of the transactions that are open at a lost range may be in it. */

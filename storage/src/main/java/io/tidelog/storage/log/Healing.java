@@ -1,8 +1,8 @@
 package io.tidelog.storage.log;
 
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.view.LogSlice;
 import io.tidelog.storage.view.LogView;
-import io.tidelog.storage.view.OffsetAtTime;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +22,8 @@ public interface Healing {
   @Nullable LogSlice read(LogReader reader, LogView view, LogReader.Request request)
       throws IOException;
 
-  /** The record that a search by time was looking for may be in a lost range before its result. */
-  OffsetAtTime notPastLost(OffsetAtTime found);
+  /** The last lost range, cut off at an offset; null if there is none below it. */
+  @Nullable OffsetRange lastLostBelow(long offset);
 
   /**
    * Whether the log replaces a lost log, and serves no client until a stored copy shows where the

@@ -10,6 +10,7 @@ import io.tidelog.storage.append.Offer;
 import io.tidelog.storage.append.Validations;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.TopicId;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.limit.Limit;
@@ -353,12 +354,30 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  /** The lowest readable offset below the bound whose timestamp is at or after the target. */
+  /**
+   * The lowest readable offset below the bound whose timestamp is at or after the target. If no
+   * record lies between a lost range and that offset, or the bound, the wanted record may be lost.
+   * The result is then the start of that range, where a read stops.
+   */
   public OffsetAtTime offsetAtTime(long timestampMs, ReadUpTo upTo) throws IOException {
+    long bound = view().bound(upTo);
+    OffsetAtTime found = firstAtTime(timestampMs, 0, upTo);
+    long limit = found.offset() < 0 ? bound : found.offset();
+    OffsetRange lost = healing.lastLostBelow(limit);
+    if (lost == null) {
+      return found;
+    }
+    long next = firstAtTime(0, lost.end(), upTo).offset();
+    return next >= 0 && next < limit
+        ? found
+        : new OffsetAtTime(
+            lost.start(), Math.max(timestampMs, found.timestampMs()), epochAt(lost.start()));
+  }
+
+  private OffsetAtTime firstAtTime(long timestampMs, long from, ReadUpTo upTo) throws IOException {
     Validations validations = state.environment.validations();
-    return healing.notPastLost(
-        query(
-            now -> TimeSearch.in(now, validations, search -> search.atOrAfter(timestampMs, upTo))));
+    return query(now ->
+        TimeSearch.in(now, validations, search -> search.atOrAfter(timestampMs, from, upTo)));
   }
 
   /** The first record that has the largest timestamp. */

@@ -80,32 +80,34 @@ final class TimeSearch {
     }
   }
 
-  /** The first record below a bound whose timestamp is at or after a time. */
-  OffsetAtTime atOrAfter(long timestampMs, ReadUpTo upTo) throws IOException {
+  /**
+   * The first record from an offset on, and below a bound, whose timestamp is at or after a time.
+   */
+  OffsetAtTime atOrAfter(long timestampMs, long fromOffset, ReadUpTo upTo) throws IOException {
+    long from = Math.max(fromOffset, view.localStart());
     OffsetAtTime found = OffsetAtTime.NONE;
-    for (int i = view.floor(view.localStart());
+    for (int i = view.floor(from);
         i < view.segmentCount() && OffsetAtTime.NONE.equals(found);
         i++) {
       Extent extent = view.extent(i);
-      found = ask(view.segment(i), segment -> first(segment, extent, timestampMs));
+      found = ask(view.segment(i), segment -> first(segment, extent, timestampMs, from));
     }
     return found == null || found.offset() < view.bound(upTo) ? found : OffsetAtTime.NONE;
   }
 
-  private OffsetAtTime first(SoundWalk walk, long timestampMs) throws IOException {
-    OffsetAtTime byHead = BatchTimes.firstByHead(walk.batch(), timestampMs, view.localStart());
-    return byHead != null ? byHead : times.first(walk.soundBatch(), timestampMs, view.localStart());
+  private OffsetAtTime first(SoundWalk walk, long timestampMs, long from) throws IOException {
+    OffsetAtTime byHead = BatchTimes.firstByHead(walk.batch(), timestampMs, from);
+    return byHead != null ? byHead : times.first(walk.soundBatch(), timestampMs, from);
   }
 
-  private OffsetAtTime first(Segment segment, Extent extent, long timestampMs) throws IOException {
+  private OffsetAtTime first(Segment segment, Extent extent, long timestampMs, long from)
+      throws IOException {
     OffsetAtTime found = OffsetAtTime.NONE;
     if (segment.maxTimestamp() >= timestampMs) {
-      SoundWalk walk =
-          segment.batches().walkForTimestamp(timestampMs, view.localStart(), extent, window);
+      SoundWalk walk = segment.batches().walkForTimestamp(timestampMs, from, extent, window);
       while (OffsetAtTime.NONE.equals(found) && walk.next()) {
-        if (walk.batch().maxTimestamp() >= timestampMs
-            && walk.batch().lastOffset() >= view.localStart()) {
-          found = first(walk, timestampMs);
+        if (walk.batch().maxTimestamp() >= timestampMs && walk.batch().lastOffset() >= from) {
+          found = first(walk, timestampMs, from);
         }
       }
     }
@@ -204,9 +206,9 @@ final class TimeSearch {
   private OffsetAtTime latestOfBatch(SoundWalk walk) throws IOException {
     long start = view.localStart();
     if (walk.batch().baseOffset() < start) {
-      return first(walk, times.largest(walk.soundBatch(), start));
+      return first(walk, times.largest(walk.soundBatch(), start), start);
     }
-    OffsetAtTime found = first(walk, walk.batch().maxTimestamp());
+    OffsetAtTime found = first(walk, walk.batch().maxTimestamp(), start);
     // An unvalidated header may have a later timestamp than all of its records.
     return OffsetAtTime.NONE.equals(found) ? BatchTimes.ofHeader(walk.batch(), start) : found;
   }

@@ -16,6 +16,7 @@ import io.tidelog.storage.store.Lab;
 import io.tidelog.storage.tools.repair.Repair;
 import io.tidelog.storage.tools.verify.FindingKind;
 import io.tidelog.storage.tools.verify.VerifyOptions;
+import io.tidelog.storage.view.OffsetAtTime;
 import io.tidelog.storage.view.ReadUpTo;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -134,6 +135,37 @@ class ReadsStopAtHolesTest {
     write("delete");
     deleteSegment(3);
     try (Lab lab = open().harmed()) {
+      assertThat(lab.orders().offsetAtTime(START_MS + 4, ReadUpTo.HIGH_WATERMARK).offset())
+          .isEqualTo(3);
+    }
+  }
+
+  @Test
+  void a_search_by_time_stops_at_a_lost_end() throws IOException {
+    write("delete");
+    deleteSegment(9);
+    try (Lab lab = open().harmed()) {
+      OffsetAtTime found = lab.orders().offsetAtTime(START_MS + 9, ReadUpTo.HIGH_WATERMARK);
+      assertThat(found.offset()).isEqualTo(9);
+      assertThat(found.timestampMs()).isEqualTo(START_MS + 9);
+
+      Lab.append(lab.orders(), START_MS + 10, "key:10");
+      assertThat(lab.orders().offsetAtTime(START_MS + 11, ReadUpTo.LOG_END))
+          .isEqualTo(OffsetAtTime.NONE);
+    }
+  }
+
+  @Test
+  void a_search_by_time_does_not_jump_over_a_hole_that_a_gap_follows() throws IOException {
+    write("compact");
+    deleteSegment(3);
+    for (String suffix : List.of(SegmentFiles.LOG, ".index", ".timeindex")) {
+      try (var emptiedByCompaction = disk.open(SegmentFiles.path(FOLDER, 6, suffix))) {
+        emptiedByCompaction.truncate(0);
+      }
+    }
+    try (Lab lab = open().harmed()) {
+      assertStopsAt(lab.orders(), 3, 6);
       assertThat(lab.orders().offsetAtTime(START_MS + 4, ReadUpTo.HIGH_WATERMARK).offset())
           .isEqualTo(3);
     }
