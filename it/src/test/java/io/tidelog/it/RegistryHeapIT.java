@@ -51,6 +51,7 @@ class RegistryHeapIT {
             List.of(
                 "JSON",
                 "{\"properties\":{" + repeated(35_000, "'f%d':{'type':'string'}", ",") + "}}"),
+            List.of("JSON", "{\"anyOf\":[" + repeated(24_000, "{'not':{}}", ",") + "]}"),
             List.of("JSON", "{\"anyOf\":[" + repeated(330_000, "{}", ",") + "]}"));
     ExecutorService clients = Executors.newFixedThreadPool(40);
     try (BrokerProcess broker =

@@ -28,6 +28,11 @@ final class JsonSchema extends Schema {
   /** Validation needs a tree, which takes many times the size of the text. */
   private static final int MAX_VALIDATED_BYTES = Decoding.MAX_BYTES / 16;
 
+  /**
+   * Checking a schema copies its tree several times, and an empty object has only two characters.
+   */
+  private static final int MAX_CONTAINERS = MAX_CHARS / 20;
+
   private static final List<String> KEYWORDS =
       List.of(
           "$schema $ref $id $defs definitions title description properties oneOf anyOf allOf not enum const format pattern minLength maxLength minItems maxItems uniqueItems"
@@ -260,7 +265,16 @@ final class JsonSchema extends Schema {
           "the $ref %s is neither in it nor among its references"
               .formatted(missing.iterator().next()));
     }
+    if (documents.stream().mapToInt(JsonSchema::containersIn).sum() > MAX_CONTAINERS) {
+      throw new SchemaException("it has more than " + MAX_CONTAINERS + " objects and arrays");
+    }
     validation().checkSchema(JsonValue.parse(text().getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private static int containersIn(JsonNode node) {
+    return node.isContainerNode()
+        ? 1 + node.valueStream().mapToInt(JsonSchema::containersIn).sum()
+        : 0;
   }
 
   @Override

@@ -167,6 +167,15 @@ class SchemaIdentityTest {
   }
 
   @Test
+  void only_a_new_json_schema_has_a_limit_on_its_objects() throws SchemaException {
+    int limit = Schema.MAX_CHARS / 20;
+    parse(JSON, "{'examples':[{}%s]}".formatted(",{}".repeat(limit - 3))).requireComplete();
+
+    Schema stored = parse(JSON, "{'examples':[{}%s]}".formatted(",{}".repeat(limit - 2)));
+    assertThatThrownBy(stored::requireComplete).hasMessageContaining("more than %d objects", limit);
+  }
+
+  @Test
   void a_syntax_error_names_nothing_of_jackson() {
     for (String text :
         List.of("{'type':", "{'type':'int'", "{'a':[1}", "{'a':NaN}", "[".repeat(2000))) {
