@@ -65,7 +65,18 @@ public final class RetentionHold {
 
   private final Map<KeepSetting, Entry> entries = new EnumMap<>(KeepSetting.class);
 
-  private record Entry(boolean isHeld, String value) {}
+  /** The implicit {@code equals} would generate classes at startup. */
+  private record Entry(boolean isHeld, String value) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Entry that && isHeld == that.isHeld && value.equals(that.value);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * value.hashCode() + Boolean.hashCode(isHeld);
+    }
+  }
 
   private RetentionHold(Map<String, String> given, Map<KeepSetting, Entry> before) {
     this.given = given;

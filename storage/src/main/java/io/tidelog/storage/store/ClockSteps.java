@@ -6,7 +6,6 @@ import io.tidelog.storage.log.ClockCheck;
 import io.tidelog.storage.text.Span;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -60,7 +59,7 @@ public final class ClockSteps implements ClockCheck {
     if (!around.scheduler().hasTestClock()) {
       directories.stream()
           .flatMap(directory -> ClockCheckpoint.read(around.disk(), directory).stream())
-          .max(Comparator.comparingLong(ClockCheckpoint::trustedMs))
+          .max((a, b) -> Long.compare(a.trustedMs(), b.trustedMs()))
           .ifPresent(steps::resume);
     }
     return steps;
