@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -24,7 +23,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -188,34 +186,10 @@ class CommittedReadersIT {
     }
   }
 
-  /**
-   * Platformatic's client drops aborted records only if their marker comes in the same answer,
-   * which it does not need to. What it hands out of Tidelog, it hands out of Kafka too.
-   */
-  @Test
-  @Tag("long")
-  void platformatic_hands_out_what_was_aborted_when_fetches_are_small_from_kafka_too()
-      throws Exception {
-    List<String> told = platformaticAfterAbort(broker.bootstrap());
-    assertThat(told).contains("read_committed 1 from beginning: 0 aborted");
-    assertThat(platformaticAfterAbort(SharedKafka.bootstrap())).isEqualTo(told);
-  }
-
-  /** A record, and the marker that says that it does not count. */
-  private List<String> platformaticAfterAbort(String bootstrap) throws Exception {
-    createTopic(bootstrap, LARGE_SEGMENT);
-    try (KafkaProducer<String, String> producer = transactional(bootstrap, "t")) {
-      send(producer, "aborted");
-      producer.abortTransaction();
-    }
-    Transactions.awaitState(bootstrap, "t", TransactionState.COMPLETE_ABORT);
-    return node("platformatic", bootstrap, 2, 2, List.of("1"));
-  }
-
   private void requireOfNode(int segmentBytes, long stable, long end) throws Exception {
     requireOfNode("kafkajs", List.of("1", ONE_MIB), stable, end);
     if (segmentBytes == LARGE_SEGMENT) {
-      requireOfNode("platformatic", List.of(ONE_MIB), stable, end);
+      requireOfNode("platformatic", List.of("1", ONE_MIB), stable, end);
     }
   }
 

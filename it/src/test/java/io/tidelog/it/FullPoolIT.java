@@ -47,6 +47,10 @@ class FullPoolIT {
   private static final int SMALL_HEAP_MIB = 128;
   private static final int WIDE = 100;
   private static final long IDLE_BYTES = 20 << 20;
+
+  /** For each byte that a kind takes. */
+  private static final double LEAST_CHARGE = 0.9;
+
   private static final Pattern HISTOGRAM_ROW =
       Pattern.compile("(?m)^ *\\d+: +\\d+ +(\\d+) +(\\S+)");
   private static final Set<Errors> REJECTIONS =
@@ -268,7 +272,7 @@ class FullPoolIT {
           kind.name, taken / kind.steps, charged / kind.steps);
       all.assertThat((double) charged / taken)
           .as("%s, with the growth %s", kind.name, after.largestGrowthSince(before))
-          .isBetween(0.9, 3.0);
+          .isBetween(LEAST_CHARGE, 3.0);
     }
     all.assertAll();
   }
@@ -293,7 +297,7 @@ class FullPoolIT {
     long offsets = metric("used", "committed_offset_bytes");
     long live = liveHeap().bytes();
     System.out.printf("A pool of %d MiB is full, and %d MiB are live%n", pool >> 20, live >> 20);
-    assertThat(live).isLessThan(Math.max(pool, charged) + IDLE_BYTES);
+    assertThat(live).isLessThan((long) (Math.max(pool, charged) / LEAST_CHARGE) + IDLE_BYTES);
     goOn(1);
 
     kill();

@@ -39,7 +39,8 @@ class KafkaAdminToolsIT {
     assertThat(byKafka.get(1))
         .contains("'anna'", "producer_byte_rate=1000", "SCRAM-SHA-256=iterations=8192");
 
-    try (BrokerProcess tidelog = BrokerProcess.start(BrokerProcess.Options.of(data))) {
+    try (BrokerProcess tidelog =
+        BrokerProcess.start(BrokerProcess.Options.of(data).with("tidelog.allow.insecure=true"))) {
       assertThat(look(tidelog.bootstrap())).isEqualTo(byKafka);
       set(tidelog.bootstrap(), "ben", PASSWORD);
       assertThat(tidelog.stop()).isZero();
