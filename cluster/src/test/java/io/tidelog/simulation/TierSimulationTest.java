@@ -67,6 +67,14 @@ class TierSimulationTest {
 
   @Test
   @Tag("long")
+  void a_follower_truncates_after_a_full_disk_has_torn_its_transaction_index() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(267), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
   void an_upload_that_fails_during_its_deletion_leaves_no_object() {
     Simulation sim = TierWorkload.simulation(Scenario.of(34652232603043L), Flaw.NONE);
 

@@ -89,6 +89,7 @@ public final class LogTruncation {
         state.settings().fileDeleteDelayMs());
     Segment old = after.active();
     old.seal(); // Writes the index entries that are only in memory.
+    old.aborted().writeIfPossible();
     old.retire();
     transactions.aborts().reopened(after.end());
     Segment reopened =

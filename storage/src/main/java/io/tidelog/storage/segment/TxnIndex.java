@@ -352,6 +352,14 @@ public final class TxnIndex {
     }
   }
 
+  /** Retries the write of the entries that a full disk has left in memory, or written in part. */
+  public void writeIfPossible() {
+    IndexFile known = file;
+    if (known != null && known.entries() > 0) {
+      known.writeIfPossible();
+    }
+  }
+
   /** Whether it has no entry that its file lacks. */
   boolean isAsFound() {
     IndexFile known = file;

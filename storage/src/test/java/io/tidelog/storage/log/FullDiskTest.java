@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import io.tidelog.storage.store.FullScan;
 import io.tidelog.storage.store.Lab;
+import io.tidelog.storage.store.Writers;
 import io.tidelog.storage.view.ReadUpTo;
 import io.tidelog.testkit.PowerCut;
 import io.tidelog.testkit.Sample;
@@ -94,6 +97,28 @@ class FullDiskTest {
       lab.scheduler.runDue();
     }
     return taken;
+  }
+
+  @Test
+  void a_truncation_follows_a_torn_write_to_the_transaction_index() throws IOException {
+    SimDisk small = emptyLog(Map.of());
+    try (Lab lab = Lab.open(small, DATA, Map.of())) {
+      PartitionLog log = lab.orders();
+      Writers writers = new Writers();
+      writers.transactional(0, 1, SimClock.START_MS).to(log, 0);
+      int markerBytes = 78;
+      small.limitSpace(markerBytes + 5);
+      log.appendMarker(writers.end(0, Outcome.ABORT, TransactionProtocol.V1), 0);
+      Path index = FOLDER.resolve("00000000000000000000.txnindex");
+      assertThat(small.sizeBytes(index)).isEqualTo(5);
+      small.limitSpace(MUCH);
+      writers.plain(1, SimClock.START_MS).to(log, 0);
+
+      log.truncateTo(2);
+
+      assertThat(log.isClosed()).isFalse();
+      assertThat(small.sizeBytes(index)).isEqualTo(34);
+    }
   }
 
   @Test
