@@ -47,6 +47,14 @@ final class ReplicaFiles {
     int end() {
       return position + batch.sizeInBytes();
     }
+
+    /** A lost sector may end within a batch's base offset, which the CRC does not cover. */
+    boolean isTornFrom(Stored written) {
+      return segment.equals(written.segment)
+          && position == written.position
+          && batch.checksum() == written.batch.checksum()
+          && batch.baseOffset() != written.batch.baseOffset();
+    }
   }
 
   /** Reads a snapshot, so that a failing disk can be read and counts no call. */

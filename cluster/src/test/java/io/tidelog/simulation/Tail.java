@@ -74,8 +74,13 @@ final class Tail {
   void cut(Machine machine, NodeDisks before, NodeDisks after) {
     PartitionLog log = machine.anyLog(partition);
     long flushedTo = log == null ? 0 : Math.max(log.recoveryPoint(), log.syncs().syncedEnd());
-    Set<History.Place> kept = placesOn(after, flushedTo);
-    placesOn(before, flushedTo).stream()
+    ReplicaFiles written = ReplicaFiles.from(before, partition, flushedTo);
+    Set<History.Place> kept =
+        ReplicaFiles.placesOf(
+            ReplicaFiles.from(after, partition, flushedTo).batches.stream()
+                .filter(stored -> written.batches.stream().noneMatch(stored::isTornFrom))
+                .toList());
+    ReplicaFiles.placesOf(written.batches).stream()
         .dropWhile(place -> place.offset() < flushedTo || kept.contains(place))
         .forEach(taken::add);
     if (partition.isSole()) {
@@ -92,10 +97,6 @@ final class Tail {
 
   void crashed(Machine machine) {
     crashEpochs.put(machine.id, sim.controller.state(partition).leaderEpoch);
-  }
-
-  private Set<History.Place> placesOn(NodeDisks disks, long from) {
-    return ReplicaFiles.placesOf(ReplicaFiles.from(disks, partition, from).batches);
   }
 
   void changed(PartitionRegistration state) {
