@@ -8,21 +8,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Asks for a new load once the lost range at which one failed is restored or given up. The old load
+ * Asks for a new load once the offsets at which one failed are restored or given up. The old load
  * cannot continue there: a restored log may have been compacted further than the part it replayed.
  */
 final class RestoreWatch implements PartitionListener {
   private final Led failed;
-  private final BooleanSupplier isStillLost;
+  private final BooleanSupplier isStillUnreadable;
   private final Executor executor;
   private final AtomicBoolean isCheckQueued = new AtomicBoolean();
 
   /**
-   * @param isStillLost runs on the executor, because it reads the log
+   * @param isStillUnreadable runs on the executor, because it reads the log
    */
-  RestoreWatch(Led failed, BooleanSupplier isStillLost, Executor executor) {
+  RestoreWatch(Led failed, BooleanSupplier isStillUnreadable, Executor executor) {
     this.failed = failed;
-    this.isStillLost = isStillLost;
+    this.isStillUnreadable = isStillUnreadable;
     this.executor = executor;
   }
 
@@ -46,7 +46,7 @@ final class RestoreWatch implements PartitionListener {
     isCheckQueued.set(false);
     if (failed.partition().isFenced()) {
       failed.partition().removeListener(this);
-    } else if (!isStillLost.getAsBoolean()) {
+    } else if (!isStillUnreadable.getAsBoolean()) {
       failed.partition().removeListener(this);
       failed.needsReload().complete(null);
     }

@@ -87,8 +87,8 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
             result.complete(replay.summary(askedMs, startMs, time.milliseconds()));
           } catch (Throwable e) {
             giveUp(target, result, e);
-            if (e instanceof LostOffsetsException) {
-              new RestoreWatch(target, replay::isStillLost, executor).start();
+            if (e instanceof LostOffsetsException || replay.hasFailedToRead()) {
+              new RestoreWatch(target, replay::isStillUnreadable, executor).start();
             }
           }
         };

@@ -1,7 +1,6 @@
 package io.tidelog.coordinator;
 
 import io.tidelog.replica.Partition;
-import io.tidelog.storage.scan.LostOffsetsException;
 import io.tidelog.storage.view.LogSlice;
 import io.tidelog.storage.view.LogView;
 import io.tidelog.storage.view.ReadUpTo;
@@ -43,12 +42,13 @@ public final class StateReplay<U> {
   private final int bufferBytes;
   private final MissingMarkers missing;
   private ByteBuffer buffer = ByteBuffer.allocate(0);
-  private long lostAt;
+  private long readFrom;
   private long written;
   private long committed;
   private long recordCount;
   private long sizeBytes;
   private boolean hasPassedFiller;
+  private boolean isReading;
 
   StateReplay(
       Partition partition,
@@ -104,7 +104,7 @@ public final class StateReplay<U> {
 
   private boolean run(long from, BooleanSupplier wanted) throws IOException {
     long offset = from;
-    lostAt = from;
+    readFrom = from;
     partition.requireEnd();
     for (long end = partition.offsets().end(); offset < end; end = partition.offsets().end()) {
       if (!wanted.getAsBoolean()) {
@@ -122,35 +122,36 @@ public final class StateReplay<U> {
 
   /** Replays the next batches. Returns the offset after them. */
   private long replayFrom(long from, long end) throws IOException {
+    readFrom = from;
+    isReading = true;
+    MemoryRecords read = read(from);
+    isReading = false;
     long offset = from;
-    try {
-      MemoryRecords read = read(from);
-      for (RecordBatch batch : read.batches()) {
-        missing.before(batch);
-        replay(batch);
-        offset = batch.nextOffset();
-        if (offset == end) {
-          missing.finish();
-        }
-        reached(offset);
+    for (RecordBatch batch : read.batches()) {
+      missing.before(batch);
+      replay(batch);
+      offset = batch.nextOffset();
+      if (offset == end) {
+        missing.finish();
       }
-      return read.sizeInBytes() == 0 ? end : offset;
-    } catch (LostOffsetsException lost) {
-      lostAt = from;
-      throw lost;
+      reached(offset);
     }
+    return read.sizeInBytes() == 0 ? end : offset;
   }
 
-  /** Repeats the read at which {@link #run} threw a LostOffsetsException. */
-  boolean isStillLost() {
+  /** Whether {@link #run} threw in a read of the log, for example at a file that was deleted. */
+  boolean hasFailedToRead() {
+    return isReading;
+  }
+
+  /** Repeats the last read of a {@link #run} that threw. */
+  boolean isStillUnreadable() {
     try {
       partition.requireEnd();
-      partition
-          .read(Math.max(lostAt, partition.offsets().start()), bufferBytes, ReadUpTo.LOG_END)
-          .release();
+      read(Math.max(readFrom, partition.offsets().start()));
       return false;
-    } catch (IOException | RuntimeException e) {
-      return e instanceof LostOffsetsException;
+    } catch (IOException | RuntimeException _) {
+      return true;
     }
   }
 

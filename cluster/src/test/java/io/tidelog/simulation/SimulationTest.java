@@ -42,6 +42,13 @@ class SimulationTest {
   }
 
   @Test
+  void a_coordinator_loads_again_when_the_file_that_was_deleted_under_it_is_restored() {
+    Simulation sim = new Simulation(Seeds.scenario(1384), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();
