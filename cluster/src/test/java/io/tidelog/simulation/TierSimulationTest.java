@@ -33,6 +33,13 @@ class TierSimulationTest {
   }
 
   @Test
+  void a_leader_that_has_lost_its_log_start_offset_reads_a_segment_that_begins_below_it() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(92), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
   void no_record_is_lost_or_wrongly_exposed_and_no_object_is_leaked() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

@@ -218,7 +218,8 @@ final class Lookups {
       if (offset >= view.localStart()) {
         return null;
       }
-      RemoteSegment found = segments.find(log.epochAt(offset), offset).orElse(null);
+      RemoteSegment found =
+          segments.find(log.epochAt(offset), offset).or(() -> byLineage(offset)).orElse(null);
       long to = found == null ? offset : Lineage.sharedTo(log, found);
       if (to > offset) {
         return new Piece(found, offset, to);
@@ -258,6 +259,15 @@ final class Lookups {
             gapEnd - 1);
       }
       return next;
+    }
+
+    /**
+     * A segment lists no epochs below its uploader's log start offset, and a replica that has lost
+     * its directory may start lower. A later offset in the same epoch shows that both are one log.
+     */
+    private Optional<RemoteSegment> byLineage(long offset) {
+      return segments.firstFrom(
+          offset, each -> each.startOffset() <= offset && Lineage.sharedTo(log, each) > offset);
     }
 
     private RemoteLogSegmentMetadata after(RemoteLogSegmentMetadata segment) {
