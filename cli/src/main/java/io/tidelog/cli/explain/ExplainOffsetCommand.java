@@ -206,14 +206,15 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
   /** Among offsets that no batch has. */
   private Optional<OffsetRange> firstLoss(ReadOnlyPartition log, long from, long to)
       throws IOException {
-    LogSettings settings =
-        settings().map(SettingOptions.Known::settings).orElse(LogSettings.DEFAULTS);
-    if (Math.max(from, log.beginning(settings::compactsOnly)) < log.startOffset()) {
+    Optional<LogSettings> settings = settings().map(SettingOptions.Known::settings);
+    boolean mayCompactOnly = settings.map(LogSettings::compactsOnly).orElse(true);
+    if (Math.max(from, log.beginning(() -> mayCompactOnly)) < log.startOffset()) {
       return Optional.of(new OffsetRange(from, log.startOffset()));
     }
     Path data = log.files().folder().toAbsolutePath().getParent();
     boolean mayHaveGaps =
-        SavedOffsets.read(disk, data, (_, _) -> {}).mayHaveGaps(log.name(), settings.compacts());
+        SavedOffsets.read(disk, data, (_, _) -> {})
+            .mayHaveGaps(log.name(), settings.orElse(LogSettings.DEFAULTS).compacts());
     for (ListedSegment segment : log.segments()) {
       if (from < segment.endOffset() && Math.min(log.endOffset(), segment.endOffset()) <= to) {
         Optional<OffsetRange> loss = log.lossAfter(segment, mayHaveGaps);

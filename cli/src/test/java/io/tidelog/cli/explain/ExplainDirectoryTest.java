@@ -311,6 +311,20 @@ class ExplainDirectoryTest {
   }
 
   @Test
+  void a_search_by_time_reports_a_missing_first_segment_if_the_policy_is_unreadable(
+      @TempDir Path own) throws IOException {
+    writeThreeSegments(own, "compact");
+    Files.delete(own.resolve("orders-0/00000000000000000000.log"));
+    Path metadata = Files.createDirectory(own.resolve("__cluster_metadata-0"));
+    Files.writeString(metadata.resolve("00000000000000000000.log"), "no batch ".repeat(20));
+    Files.writeString(metadata.resolve("00000000000000000009.log"), "no batch ".repeat(20));
+
+    CommandRun run = explain("offset", "orders-0", "2020-01-01", "--dir=" + own);
+    assertThat(run.out()).contains("No segment has offset 0,");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+  }
+
+  @Test
   void a_search_by_time_reports_a_missing_last_segment(@TempDir Path own) throws IOException {
     writeThreeSegments(own, "delete");
     Files.delete(own.resolve("orders-0/00000000000000000002.log"));
