@@ -57,6 +57,7 @@ public final class DeletedSegments {
   }
 
   void replace() throws IOException {
+    LogView before = log.view();
     try {
       handle.betweenFlushes(() -> {
         LogView view = handle.openView();
@@ -67,7 +68,10 @@ public final class DeletedSegments {
         }
       });
     } finally {
-      log.notifyListeners();
+      // A listener may repeat its read, which would come here again without end.
+      if (!before.hasSegmentsOf(log.view()) || log.isClosed()) {
+        log.notifyListeners();
+      }
     }
   }
 

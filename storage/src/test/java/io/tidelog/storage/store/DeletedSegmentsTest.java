@@ -20,6 +20,7 @@ import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -92,6 +93,22 @@ class DeletedSegmentsTest {
           assertThat(committed).isEqualTo(CommittedReader.all(restarted.orders()));
         }
       }
+    }
+  }
+
+  @Test
+  void listeners_hear_of_a_replacement_but_not_of_a_failed_one() throws IOException {
+    try (Lab lab = write(Outcome.COMMIT, 1)) {
+      AtomicInteger calls = new AtomicInteger();
+      lab.orders().addListener(_ -> calls.incrementAndGet());
+      delete(2, ".log");
+      meet(lab, 2);
+      assertThat(calls.getAndSet(0)).isPositive();
+
+      delete(6, ".log");
+      delete(8, ".log");
+      meet(lab, 6);
+      assertThat(calls).hasValue(0);
     }
   }
 
