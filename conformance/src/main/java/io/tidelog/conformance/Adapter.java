@@ -10,6 +10,9 @@ import static net.bytebuddy.matcher.ElementMatchers.not;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.lang.reflect.Modifier;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
 import java.security.ProtectionDomain;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,6 +105,7 @@ public final class Adapter implements ClassFileTransformer {
   private void changeHarnesses() {
     advise(TEST_KIT + "KafkaClusterTestKit$Builder", named("build"), NoteTls.class);
     advise(TEST_KIT + "SslManager", named("createSslConfig"), SkipUnusedKeys.class);
+    advise("org.apache.kafka.test.TestSslUtils", named("generateKeyPair"), ShortRsaKeys.class);
     // These look for leaked threads. One failed case would fail all later cases of its JVM.
     advise(TEST_KIT + "junit.ClusterTestExtensions", named("afterEach"), Skip.class);
     advise("kafka.server.QuorumTestHarness$", named("verifyNoUnexpectedThreads"), Skip.class);
@@ -289,6 +293,24 @@ public final class Adapter implements ClassFileTransformer {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean skips() {
       return !usesTls;
+    }
+  }
+
+  /** Some tests create a key for each of 50 clients, which can exceed their time limit. */
+  interface ShortRsaKeys {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean isRsa(@Advice.Argument(0) String algorithm) {
+      return algorithm.equals("RSA");
+    }
+
+    @Advice.OnMethodExit
+    static void generate(@Advice.Enter boolean isRsa, @Advice.Return(readOnly = false) KeyPair keys)
+        throws NoSuchAlgorithmException {
+      if (isRsa) {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(1024);
+        keys = generator.generateKeyPair();
+      }
     }
   }
 
