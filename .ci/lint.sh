@@ -2,7 +2,7 @@
 # Checks the Java sources. ./dev sources this file, in the root of the checkout.
 
 # Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
-checked_commit=d2041869bca1bcdec330285376dc4911cccb3c0f
+checked_commit=9c8cfeaf69510dd40da0010dc4d2639b66cdd2c9
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
