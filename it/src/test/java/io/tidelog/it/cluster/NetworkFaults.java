@@ -293,13 +293,15 @@ final class NetworkFaults {
    */
   private void cutOffBootstrap() throws Exception {
     int alone = standby();
-    ledBy(alone, "old").close();
-    for (int other : others(alone)) {
-      blockListeners(List.of(alone), other);
+    try (WatchedPartition old = ledBy(alone, "old")) {
+      for (int other : others(alone)) {
+        blockListeners(List.of(alone), other);
+      }
+      old.awaitLeaderAmong(others(alone));
     }
+    // Before the node is fenced, this client could learn of it, and then use only its metadata.
     try (Admin admin =
         Admin.create(Map.of("bootstrap.servers", cluster.address(others(alone).get(0))))) {
-      eventually().until(() -> admin.describeCluster().nodes().get().size() == 2);
       admin.createTopics(List.of(new NewTopic("new", Map.of(0, others(alone))))).all().get();
     }
     try (HealthWatch health = HealthWatch.start(cluster.bootstrap(), Duration.ofSeconds(15));
