@@ -157,8 +157,11 @@ public final class FileCache {
         && (maps.hasRoomFor(1) || reads >= readsBeforeMap * EVICTION_FACTOR);
   }
 
-  /** The first failure ends all attempts: a JVM that is out of maps runs a full GC for each. */
-  Optional<FileMap> tryMap(DiskFile file, int sizeBytes) {
+  /**
+   * The first failure ends all attempts: a JVM that is out of maps runs a full GC for each. A file
+   * that was just truncated does not count.
+   */
+  Optional<FileMap> tryMap(DiskFile file, int sizeBytes) throws IOException {
     try {
       Optional<FileMap> map = file.mapUntilClosed(sizeBytes);
       if (map.isEmpty()) {
@@ -166,7 +169,7 @@ public final class FileCache {
       }
       return map;
     } catch (IOException e) {
-      if (mayMap.getAndSet(false)) {
+      if (file.sizeBytes() >= sizeBytes && mayMap.getAndSet(false)) {
         failures.accept(
             "%s cannot be memory-mapped: %s. Further indexes are read through the cache, which is slower. Check vm.max_map_count, and that the file system supports mmap"
                 .formatted(file.path(), e.getMessage()));

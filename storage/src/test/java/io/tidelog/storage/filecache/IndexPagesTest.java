@@ -252,6 +252,27 @@ class IndexPagesTest {
     }
   }
 
+  @Test
+  void an_index_that_is_truncated_just_before_its_map_is_rebuilt_and_maps_continue()
+      throws IOException {
+    List<Path> toCut = new ArrayList<>();
+    Disk disk =
+        beforeEachMap(() -> {
+          if (!toCut.isEmpty()) {
+            new Damage(sim).cut(toCut.removeFirst(), 0);
+            throw new IOException("cannot extend file to required size");
+          }
+        });
+    try (IndexedSegments log = on(disk, 16, AT_ONCE).add(2)) {
+      toCut.add(log.segments.get(0).path(SegmentFiles.OFFSET_INDEX));
+
+      log.findEvery(97);
+
+      assertThat(log.events).singleElement().asString().contains("rebuilt");
+      assertThat(log.cache.indexMaps()).isEqualTo(4);
+    }
+  }
+
   private interface Step {
     void run() throws IOException;
   }

@@ -188,6 +188,7 @@ class MappedIndexTest {
       do {
         log.cache.maps().shrinkBy(3);
         log.findEvery(101);
+        assertThat(Thread.interrupted()).as("out of time, after %s", log.events).isFalse();
       } while (log.cache.maps().evictions() < evictions
           || log.cache.indexLookups(Source.MAP) < lookups);
     } finally {
