@@ -7,6 +7,7 @@ import io.tidelog.storage.scan.LostOffsetsException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
@@ -64,7 +65,7 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
   @Override
   public CompletableFuture<LoadSummary> load(
       TopicPartition partition, CoordinatorPlayback<U> playback) {
-    CompletableFuture<LoadSummary> result = new CompletableFuture<>();
+    Result result = new Result();
     Optional<Led> found = led.find(partition);
     if (found.isEmpty()) {
       result.completeExceptionally(notLed(partition));
@@ -94,10 +95,26 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
         };
     // The wait fails if the log is fenced, and also if the ISR is too small after the commit.
     CompletableFuture<?> unused =
-        source
-            .awaitInheritedRecords()
+        CompletableFuture.allOf(source.awaitInheritedRecords(), result.awaited)
             .whenCompleteAsync((committed, failure) -> load.run(), executor);
     return result;
+  }
+
+  /**
+   * Kafka's runtime applies a result to whichever load of the partition is then in progress. So a
+   * load starts only after the runtime has registered its action. A failure is then queued before
+   * the partition is unloaded, and cannot fail the next load.
+   */
+  private static final class Result extends CompletableFuture<LoadSummary> {
+    private final CompletableFuture<Void> awaited = new CompletableFuture<>();
+
+    @Override
+    public CompletableFuture<LoadSummary> whenComplete(
+        BiConsumer<? super LoadSummary, ? super Throwable> action) {
+      CompletableFuture<LoadSummary> next = super.whenComplete(action);
+      awaited.complete(null);
+      return next;
+    }
   }
 
   private static void giveUp(Led target, CompletableFuture<LoadSummary> result, Throwable cause) {

@@ -117,7 +117,8 @@ class ReplicatedStateTest {
             new ClockTime(time, time.platform()),
             1_000,
             new GroupCoordinatorRecordSerde())
-        .load(OffsetsLog.NAME, playback);
+        .load(OffsetsLog.NAME, playback)
+        .whenComplete((summary, failure) -> {});
   }
 
   private long append() {

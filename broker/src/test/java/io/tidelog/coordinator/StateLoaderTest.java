@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +46,7 @@ class StateLoaderTest {
   }
 
   private CompletableFuture<LoadSummary> load() {
-    return loader.load(OffsetsLog.NAME, playback);
+    return loader.load(OffsetsLog.NAME, playback).whenComplete((summary, failure) -> {});
   }
 
   private CompletableFuture<Void> settled() {
@@ -110,5 +112,27 @@ class StateLoaderTest {
     work.remove().run();
     assertThat(load).isCompletedExceptionally();
     assertThat(settled()).isDone();
+  }
+
+  /** Once a load has settled, the next one may be queued, and would get this one's failure. */
+  @Test
+  void a_runtime_that_is_slow_to_listen_gets_a_failure_before_the_load_settles() {
+    List<String> events = new ArrayList<>();
+    CompletableFuture<?> _ = settled().thenRun(() -> events.add("settled"));
+    CompletableFuture<LoadSummary> load = loader.load(OffsetsLog.NAME, playback);
+    loader.close();
+    runWork();
+
+    CompletableFuture<?> _ = load.whenComplete((summary, failure) -> events.add("result"));
+    runWork();
+
+    assertGivenUp(load);
+    assertThat(events).containsExactly("result", "settled");
+  }
+
+  private void runWork() {
+    while (!work.isEmpty()) {
+      work.remove().run();
+    }
   }
 }
