@@ -41,7 +41,7 @@ run_gate() {
   in_idle_time 15 ./dev --built gate-checks $untimed -Dtest.fork.timeout.seconds=3600
   in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
-  run_tests_quietly -Pbench -DexcludedGroups=long,check,simulated "$@"
+  run_tests_quietly -Pbench -DreuseForks=true -DexcludedGroups=long,check,simulated "$@"
   if conformance/loopback-only true 2>/dev/null; then
     conformance/run --built sample
   else

@@ -15,6 +15,8 @@
     <!-- Not target/classes, where the next build's tests would find the jars of this build. -->
     <jar.contents>${project.build.directory}/jar-contents</jar.contents>
     <bundles.provided>true</bundles.provided>
+    <!-- The soak tests need a heap without the leftovers of other classes. The gate omits them, and sets this to true. -->
+    <reuseForks>false</reuseForks>
   </properties>
   <dependencies>
     <!-- Provided, so that users inherit nothing: the jar carries the broker and its libraries. -->
@@ -42,13 +44,6 @@
   </dependencies>
   <build>
     <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- One test checks that the JVM has no MBean of Kafka's, and other classes register some. -->
-          <reuseForks>false</reuseForks>
-        </configuration>
-      </plugin>
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>

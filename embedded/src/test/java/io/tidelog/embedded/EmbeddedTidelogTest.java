@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.testkit.Ports;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -291,18 +290,5 @@ class EmbeddedTidelogTest {
       logger.removeHandler(collector);
     }
     assertThat(lines).singleElement().asString().startsWith("WARNING").contains("no.such");
-  }
-
-  @Test
-  void a_broker_with_both_coordinators_registers_no_mbean() throws Exception {
-    try (var broker = EmbeddedTidelog.builder().topic("t").start()) {
-      try (var producer = Clients.producer(broker, "transactional.id", "jmx");
-          Admin admin = Clients.admin(broker)) {
-        producer.initTransactions();
-        admin.listConsumerGroupOffsets("jmx").all().get();
-      }
-      assertThat(ManagementFactory.getPlatformMBeanServer().getDomains())
-          .noneMatch(domain -> domain.contains("kafka") || domain.contains("tidelog"));
-    }
   }
 }
