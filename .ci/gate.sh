@@ -29,19 +29,19 @@ install_gate_tools() { install_tools_for "$(test_files | xargs grep -L '^@Tag("l
 # run_gate -Dkey=value...: after the build, only the tests with deadlines run at the normal priority.
 run_gate() {
   in_idle_time 10 .ci/build-last-release
-  in_idle_time 5 ./dev gate-tools
+  in_idle_time 5 sh -c './dev gate-tools && ./dev gate-scripts'
   maven -q -Pbench,conformance,coverage spotless:check "-DspotlessFiles=$(files_to_check quick)" package -DskipTests
   await_idle_work
   install_gate_tools # They are installed by now. This sets the PATH, and notes what is missing.
   export TEST_CLASS_ARCHIVE=$root/it/target/class-archive
   rm -rf "$TEST_CLASS_ARCHIVE"
   in_idle_time 0 .ci/create-class-archive "$TEST_CLASS_ARCHIVE"
-  in_idle_time 10 ./dev gate-scripts
   in_idle_time 10 ./dev lint quick
   in_idle_time 15 ./dev --built gate-checks $untimed -Dtest.fork.timeout.seconds=3600
   in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
-  run_tests_quietly -Pbench -DreuseForks=true -DexcludedGroups=long,check,simulated "$@"
+  # Kafka's clients and the brokers put each PEM key into a PKCS12 store, which takes 10,000 rounds of hashing by default.
+  run_tests_quietly -Pbench -DreuseForks=true -Dkeystore.pkcs12.keyPbeIterationCount=1 -DexcludedGroups=long,check,simulated "$@"
   if conformance/loopback-only true 2>/dev/null; then
     conformance/run --built sample
   else
