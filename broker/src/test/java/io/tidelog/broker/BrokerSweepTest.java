@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * Kafka is known to get wrong. An ordinary run takes a {@link Sample} of them; {@code ./dev sweep}
  * takes other positions, or every byte.
  */
+@Tag("long")
 class BrokerSweepTest {
   private static final int SAMPLES = Integer.getInteger("sweep.samples", 3);
   private static final boolean WHOLE = Boolean.getBoolean("sweep.whole");

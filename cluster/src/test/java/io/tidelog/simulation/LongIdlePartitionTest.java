@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replicated partition serves within the same simulated times, however long it was idle. */
 @Tag("simulated")
+@Tag("long")
 class LongIdlePartitionTest {
   /** A few messages, of up to 10 ms each. No periodic task has so short an interval. */
   private static final long AT_ONCE_MS = 100;

@@ -85,6 +85,7 @@ class ShareSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void every_record_is_accepted_or_dead_lettered_and_none_returns_after_its_acknowledgement() {
     long first = Long.getLong("share.seed", 0);
     int seeds = Integer.getInteger("share.seeds", Sample.isLongRun() ? 500 : 8);

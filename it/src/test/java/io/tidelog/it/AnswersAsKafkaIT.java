@@ -30,12 +30,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests as no client of a library sends them: what Kafka answers is answered here. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
+@Tag("long")
 class AnswersAsKafkaIT {
   private static final int FILLED = 0;
   private static final int EMPTY = 1;

@@ -16,10 +16,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real XFS, which counts the space that it has preallocated for growing files as used. */
+@Tag("long")
 class FullXfsIT {
   private static final int LOGS = 4;
   private static final int VALUE_BYTES = 128 << 10;

@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,44 +27,70 @@ class TestPackagesIT {
   @TempDir Path directory;
 
   @Test
-  void the_installed_wheel_passes_the_example_and_its_own_tests() throws Exception {
-    Prerequisite.PYTEST.require();
-    Prerequisite.PYTHON_CLIENTS.require();
-    try (Shell shell = shell().set("PYTHON", PYTHON).set("PYTHONPATH", directory.resolve("site"))) {
-      Path wheel = buildTwice(shell, "wheel");
-      assertThat(wheel.getFileName())
-          .hasToString("pytest_tidelog-%s-py3-none-any.whl".formatted(pythonVersion()));
-      shell
-          .start(PYTHON, "-m", "pip", "install", "--no-index", "--no-deps", "--target=site", wheel)
-          .output();
-      assertThat(directory.resolve("site/pytest_tidelog/py.typed")).exists();
-      copy(shell, "examples/pytest", "packages/pytest/tests");
+  void the_installed_wheel_passes_the_example() throws Exception {
+    try (Shell shell = shell()) {
+      installWheel(shell);
 
       Shell.Run example = shell.start(PYTHON, "-m", "pytest", "pytest");
-      shell.set("TIDELOG_BIN", quickProgram());
-      Shell.Run own = shell.start(PYTHON, "-m", "pytest", "tests");
       assertThat(example.output()).last().asString().contains(" 3 passed");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_installed_wheel_passes_its_own_tests() throws Exception {
+    try (Shell shell = shell().set("TIDELOG_BIN", quickProgram())) {
+      installWheel(shell);
+
+      Shell.Run own = shell.start(PYTHON, "-m", "pytest", "tests");
       assertThat(own.output()).last().asString().contains(" passed").doesNotContain("skipped");
     }
   }
 
   @Test
-  void the_installed_npm_archive_passes_the_example_and_its_own_tests() throws Exception {
-    Prerequisite.NODE.require();
-    try (Shell shell = shell().set("NODE_PATH", NodeClients.DIRECTORY.resolve("node_modules"))) {
-      Path archive = buildTwice(shell, "npm");
-      shell.start("npm", "install", "--prefix=.", "--offline", "--no-audit", archive).output();
-      Path installed = directory.resolve("node_modules/tidelog-testing");
-      assertThat(installed.resolve("package.json")).content().contains('"' + Build.VERSION + '"');
-      assertThat(installed.resolve("index.d.ts")).exists();
-      copy(shell, "examples/node", "packages/node/test");
+  void the_installed_npm_archive_passes_the_example() throws Exception {
+    try (Shell shell = shell()) {
+      installNpmArchive(shell);
 
       Shell.Run example = shell.start("node", "--test-reporter=tap", "node/billing.test.js");
-      shell.set("TIDELOG_BIN", quickProgram());
-      Shell.Run own = shell.start("node", "--test-reporter=tap", "test/package.test.mjs");
       assertThat(example.output()).contains("# pass 3");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_installed_npm_archive_passes_its_own_tests() throws Exception {
+    try (Shell shell = shell().set("TIDELOG_BIN", quickProgram())) {
+      installNpmArchive(shell);
+
+      Shell.Run own = shell.start("node", "--test-reporter=tap", "test/package.test.mjs");
       assertThat(own.output()).contains("# fail 0", "# skipped 0").doesNotContain("# pass 0");
     }
+  }
+
+  private void installWheel(Shell shell) throws Exception {
+    Prerequisite.PYTEST.require();
+    Prerequisite.PYTHON_CLIENTS.require();
+    shell.set("PYTHON", PYTHON).set("PYTHONPATH", directory.resolve("site"));
+    Path wheel = buildTwice(shell, "wheel");
+    assertThat(wheel.getFileName())
+        .hasToString("pytest_tidelog-%s-py3-none-any.whl".formatted(pythonVersion()));
+    shell
+        .start(PYTHON, "-m", "pip", "install", "--no-index", "--no-deps", "--target=site", wheel)
+        .output();
+    assertThat(directory.resolve("site/pytest_tidelog/py.typed")).exists();
+    copy(shell, "examples/pytest", "packages/pytest/tests");
+  }
+
+  private void installNpmArchive(Shell shell) throws Exception {
+    Prerequisite.NODE.require();
+    shell.set("NODE_PATH", NodeClients.DIRECTORY.resolve("node_modules"));
+    Path archive = buildTwice(shell, "npm");
+    shell.start("npm", "install", "--prefix=.", "--offline", "--no-audit", archive).output();
+    Path installed = directory.resolve("node_modules/tidelog-testing");
+    assertThat(installed.resolve("package.json")).content().contains('"' + Build.VERSION + '"');
+    assertThat(installed.resolve("index.d.ts")).exists();
+    copy(shell, "examples/node", "packages/node/test");
   }
 
   private static String pythonVersion() {
@@ -89,7 +116,7 @@ class TestPackagesIT {
         .set("LAUNCHER_WITHOUT_JAVA", withoutJava);
   }
 
-  /** Starts faster than the launcher, because it can use the gate's class archive. */
+  /** Starts faster than the launcher. */
   private Path quickProgram() throws Exception {
     List<String> java = ChildJvm.command("io.tidelog.cli.Tidelog");
     String script =

@@ -64,7 +64,7 @@ class ReleasedFeaturesIT {
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("sampledReleases")
   void the_tools_read_the_files_and_the_last_point_restores_the_share_group(Release release)
       throws Exception {
     FeatureNode files = FeatureNode.extract(release, directory);

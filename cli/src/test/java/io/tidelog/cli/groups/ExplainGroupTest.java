@@ -140,13 +140,13 @@ class ExplainGroupTest {
   }
 
   @Nested
+  @Tag("long")
   class ThreeNodesWithTheConsumerProtocol extends Cases {
     ThreeNodesWithTheConsumerProtocol() {
       super(3, "consumer");
     }
 
     @Test
-    @Tag("long")
     @Order(Integer.MAX_VALUE)
     void a_partition_without_a_leader_is_named_and_the_total_says_that_it_lacks_it()
         throws Exception {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The pages claim only what they have seen, keep drafts, and work by keyboard and on a phone. */
+@Tag("long")
 class ClaimsBrowserTest {
   @RegisterExtension static final Browser BROWSER = Browser.shared();
 
@@ -143,7 +144,6 @@ class ClaimsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void a_dialog_outlasts_its_topic_and_shows_why_it_fails_in_view() {
     BROWSER.expectError("404");
     clients.createTopic("doomed", 1);
@@ -202,7 +202,6 @@ class ClaimsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void a_playground_with_20_kb_survives_a_reload() {
     String value = "x".repeat(20_000);
     BROWSER.open(console.url("/playground"));
@@ -218,7 +217,6 @@ class ClaimsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void a_form_converts_a_unit_and_shows_neither_error_codes_nor_json_fields() {
     BROWSER.expectError("409");
     BROWSER.expectError("400");

@@ -44,6 +44,7 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 
 /** The record pages neither change nor misread data, and say what they leave out. In Chromium. */
+@Tag("long")
 class RecordsBrowserTest {
   @RegisterExtension static final Browser BROWSER = Browser.shared();
 
@@ -238,7 +239,6 @@ class RecordsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void a_download_has_large_keys_and_values_whole_and_names_what_it_lacks() throws IOException {
     byte[] binary = new byte[(2 << 20) + 1];
     new Random(1).nextBytes(binary);
@@ -260,7 +260,6 @@ class RecordsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void a_download_has_the_decoded_json_of_every_record_whole() throws IOException {
     int id = register("decoded-value", "JSON", "{\"type\":\"string\"}");
     String json = "\"" + "x".repeat(300_000) + "\"";
@@ -366,7 +365,6 @@ class RecordsBrowserTest {
   }
 
   @Test
-  @Tag("long")
   void the_tail_holds_its_rows_in_a_pause_and_goes_on_after_a_restart() throws IOException {
     clients.createTopic("live", 1);
     clients.sendNumbered("live", 1, 50);

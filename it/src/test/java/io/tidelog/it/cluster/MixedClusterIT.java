@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** One Tidelog broker in a cluster whose controller and other broker are Apache Kafka. */
 @Tag("cluster")
+@Tag("long")
 class MixedClusterIT {
   private static final int KAFKA = 1;
   private static final int TIDELOG = 2;
@@ -134,7 +135,6 @@ class MixedClusterIT {
 
   @ParameterizedTest(name = "from node {0}")
   @CsvSource({"1,2", "2,1"})
-  @Tag("long")
   void a_partition_whose_first_records_are_deleted_moves_and_comes_back(int from, int to)
       throws Exception {
     ClusterPartition partition = ClusterPartition.create(cluster, "from-" + from, Map.of(), from);
@@ -167,7 +167,6 @@ class MixedClusterIT {
   }
 
   @Test
-  @Tag("long")
   void the_follower_throttle_holds_back_a_reassignment_but_no_other_partition() throws Exception {
     setFollowerRate(AlterConfigOp.OpType.SET);
     ClusterPartition moved =
@@ -199,7 +198,6 @@ class MixedClusterIT {
   }
 
   @Test
-  @Tag("long")
   void a_topic_that_is_created_again_starts_empty_on_the_follower() throws Exception {
     send(ClusterPartition.create(cluster, "again", BOTH_IN_SYNC, KAFKA, TIDELOG), "old");
     cluster.admin().deleteTopics(List.of("again")).all().get();
@@ -213,7 +211,6 @@ class MixedClusterIT {
   }
 
   @Test
-  @Tag("long")
   void a_leader_with_a_corrupt_batch_fetches_it_from_kafka_and_consumers_see_no_error()
       throws Exception {
     ClusterPartition partition =
