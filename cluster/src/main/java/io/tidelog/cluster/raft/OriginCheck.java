@@ -5,6 +5,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.Records;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.raft.Isolation;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.common.OffsetAndEpoch;
@@ -14,9 +15,9 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
  * the same cluster id repeats the epochs and offsets of the first, so the Raft client would
  * truncate committed records for it, or join the two logs.
  *
- * <p>Two rules of Raft hold only within one quorum: a leader has every committed record, and two
- * batches with the same offset and epoch are the same. One fetch tests both, so the leader may also
- * be Kafka or an earlier release.
+ * <p>Three rules of Raft hold only within one quorum: a leader has every committed record, it has
+ * every batch of its own epoch, and two batches with the same offset and epoch are the same. One
+ * fetch tests all three, so the leader may also be Kafka or an earlier release.
  *
  * @param committed a position below which this node's log is committed
  * @param nextEpoch the epoch of this node's batch at that position, or -1 if it has none
@@ -94,6 +95,9 @@ record OriginCheck(OffsetAndEpoch committed, int nextEpoch, long nextCrc) {
     FetchResponseData.SnapshotId snapshot = response.snapshotId();
     return response.divergingEpoch().endOffset() >= 0
         || (snapshot.endOffset() > committed.offset() && snapshot.epoch() < committed.epoch())
+        || (FetchResponse.recordsSize(response) == 0
+            && snapshot.endOffset() < 0
+            && response.currentLeader().leaderEpoch() == nextEpoch)
         || (theirs != null
             && theirs.partitionLeaderEpoch() == nextEpoch
             && theirs.checksum() != nextCrc);
