@@ -175,7 +175,6 @@ class WrongClockTest {
   }
 
   @Test
-  @Tag("long")
   void the_seeds_find_what_a_wrong_clock_deletes_without_the_comparison() {
     arePeersOld = true;
     losesCheckpoint = true;
