@@ -100,6 +100,24 @@ class SecondQuorumTest {
         .contains(FOREIGN);
   }
 
+  /** Both quorums are in epoch 2, which the second one began at a higher offset. */
+  @Test
+  void a_broker_rejects_a_log_whose_epoch_begins_later_than_in_its_own() throws Exception {
+    cluster = TestCluster.start(root, 1, Map.of());
+    cluster.stopAbruptly(1);
+    cluster.start(1, 2);
+    create(2);
+    long end = cluster.admin().describeMetadataQuorum().quorumInfo().get().highWatermark();
+    cluster.stopAbruptly(2);
+    replaceDiskOfController();
+    cluster.admin().createTopics(List.of(new NewTopic("wide", (int) end, (short) 1))).all().get();
+    cluster.stopAbruptly(1);
+    cluster.start(1);
+
+    assertThat(Startups.rejection(cluster.settingsOf(2), StartupError.JOIN_FAILED))
+        .contains(FOREIGN);
+  }
+
   @Test
   @Tag("long")
   void a_copy_of_a_brokers_metadata_log_brings_back_the_only_controller() throws Exception {

@@ -15,9 +15,10 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
  * the same cluster id repeats the epochs and offsets of the first, so the Raft client would
  * truncate committed records for it, or join the two logs.
  *
- * <p>Three rules of Raft hold only within one quorum: a leader has every committed record, it has
- * every batch of its own epoch, and two batches with the same offset and epoch are the same. One
- * fetch tests all three, so the leader may also be Kafka or an earlier release.
+ * <p>These rules of Raft hold only within one quorum: a leader has every committed record, and no
+ * earlier epoch follows one; it has every batch of its own epoch; and two batches with the same
+ * offset and epoch are the same. One fetch tests them all, so the leader may also be Kafka or an
+ * earlier release.
  *
  * @param committed a position below which this node's log is committed
  * @param nextEpoch the epoch of this node's batch at that position, or -1 if it has none
@@ -98,6 +99,7 @@ record OriginCheck(OffsetAndEpoch committed, int nextEpoch, long nextCrc) {
         || (FetchResponse.recordsSize(response) == 0
             && snapshot.endOffset() < 0
             && response.currentLeader().leaderEpoch() == nextEpoch)
+        || (theirs != null && theirs.partitionLeaderEpoch() < committed.epoch())
         || (theirs != null
             && theirs.partitionLeaderEpoch() == nextEpoch
             && theirs.checksum() != nextCrc);
