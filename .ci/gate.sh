@@ -4,6 +4,10 @@
 idle_groups=() idle_commands=()
 # Such tests can be without a core for minutes, so only the time limit of a whole module applies.
 untimed=-Djunit.jupiter.execution.timeout.mode=disabled
+# A module's simulated tests share one JVM, where the optimizing compiler saves a fifth of their CPU if it takes only the hottest code.
+simulated_jvm=(-DforkCount=1 "-Dtest.jit=-Xms1g -Xmn600m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
+  -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=800 -XX:Tier4InvocationThreshold=30000 \
+  -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000")
 
 # in_idle_time NICENESS COMMAND...: starts work without deadlines, for the time in which other steps leave a core idle.
 in_idle_time() {
@@ -37,9 +41,9 @@ run_gate() {
   rm -rf "$TEST_CLASS_ARCHIVE"
   in_idle_time 0 .ci/create-class-archive "$TEST_CLASS_ARCHIVE"
   in_idle_time 10 ./dev lint quick
-  in_idle_time 15 ./dev --built gate-checks $untimed -Dtest.fork.timeout.seconds=3600
-  in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \
+  in_idle_time 15 sh -c './dev --built gate-checks "$@" && ./dev --built test-rules quick -DforkCount=1 "$@"' sh \
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
+  in_idle_time 19 ./dev --built test tag=simulated "${simulated_jvm[@]}" $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   # Kafka's clients and the brokers put each PEM key into a PKCS12 store, which takes 10,000 rounds of hashing by default.
   run_tests_quietly -Pbench -DreuseForks=true -Dkeystore.pkcs12.keyPbeIterationCount=1 -DexcludedGroups=long,check,simulated "$@"
   if conformance/loopback-only true 2>/dev/null; then
