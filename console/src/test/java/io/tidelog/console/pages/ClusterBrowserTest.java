@@ -50,6 +50,7 @@ import org.openqa.selenium.WebElement;
  * </pre>
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
 class ClusterBrowserTest {
   @RegisterExtension static final Browser BROWSER = Browser.shared();
 
@@ -225,7 +226,6 @@ class ClusterBrowserTest {
 
   @Test
   @Order(2)
-  @Tag("long")
   void a_node_shows_the_groups_and_records_that_others_hold() {
     logIn("/groups", "admin", "admin-secret");
     assertShowsGroupAndRecordsOfNodeTwo("three");
@@ -291,7 +291,6 @@ class ClusterBrowserTest {
 
   @Test
   @Order(4)
-  @Tag("long")
   void a_change_that_takes_away_ones_own_permission_asks_a_second_time() {
     var own = Map.of("principal", "User:alice", "operation", "alter", "resource", "cluster");
     expect(201, one.send("POST", "/api/acls", Map.of("acls", List.of(own))));
@@ -326,7 +325,6 @@ class ClusterBrowserTest {
 
   @Test
   @Order(5)
-  @Tag("long")
   void the_first_page_names_a_dead_node_and_says_what_to_do() {
     stop(3);
     eventually(() ->

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The manual as {@code ./dev docs} builds it, below a path prefix on a plain file server. */
+@Tag("long")
 class ManualBrowserTest {
   private static final Path CHECKOUT = Path.of("..");
   private static final String PREFIX = "/tidelog/";
@@ -107,7 +108,6 @@ class ManualBrowserTest {
     browser.awaitText("main", name);
   }
 
-  @Tag("long")
   @ParameterizedTest
   @CsvSource({
     "messages not deleted after retention, docs/operate/retention.html",
