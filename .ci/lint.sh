@@ -2,7 +2,7 @@
 # Checks the Java sources. ./dev sources this file, in the root of the checkout.
 
 # Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
-checked_commit=231771160eaef70d44918f38628b4caecea38e05
+checked_commit=fc5960635fcc1c75d744434bc315a4d6c59a924e
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
