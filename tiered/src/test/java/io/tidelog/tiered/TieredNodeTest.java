@@ -19,6 +19,7 @@ import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -67,10 +68,11 @@ class TieredNodeTest {
         .orElseThrow();
   }
 
+  /** In place: the node may be syncing the file, and closes a partition whose file has shrunk. */
   private static void flipBit(Path file, int position) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= 1;
-    Files.write(file, bytes);
+    Files.write(file, bytes, StandardOpenOption.WRITE);
   }
 
   @Test
