@@ -2,7 +2,7 @@
 # Checks the Java sources. ./dev sources this file, in the root of the checkout.
 
 # Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
-checked_commit=fc5960635fcc1c75d744434bc315a4d6c59a924e
+checked_commit=2d0b91998f73888144c90d8348c425a6b7c57f0f
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
