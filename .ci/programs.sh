@@ -70,11 +70,12 @@ with_helpers() {
 install_tools_for() {
   local asked
   asked=$(with_helpers "$1" | xargs grep -ohF -f <(awk '!/^#/ { print $3 }' it/debian-packages) \
-    -e S3Server.isInstalled -e site/build -e Prerequisite.NODE -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
+    -e S3Server.isInstalled -e site/build -e Prerequisite.NODE -e target/node/serializers -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
   [ -n "$asked" ] || return 0
   # Chromium recommends a desktop, with daemons for printing and mDNS.
   install_packages --no-install-recommends < <(grep -F "$asked" it/debian-packages)
   [[ $asked != *Prerequisite.NODE* ]] || install_node_clients
+  [[ $asked != *target/node/serializers* ]] || install_node_serializers
   [[ $asked != *site/build* ]] || install_site_tools
   [[ $asked != *S3Server* ]] || install_s3_server
   [[ $asked != *Prerequisite.HELM* ]] || install_helm
@@ -84,21 +85,28 @@ install_tools_for() {
 # Debian's Node.js is too old, so nothing installs one.
 has_node() { .ci/require-node 2>/dev/null; }
 
-install_node_clients() {
-  local pinned=it/src/test/node installed=it/target/node
-  has_node || return 0
-  mkdir -p $installed
-  cp $pinned/*.mjs $installed/
-  cmp -s $pinned/package-lock.json $installed/installed.json && return 0
-  say "installing the Node clients"
-  rm -f $installed/installed.json
-  cp $pinned/package.json $pinned/package-lock.json $installed/
-  if npm ci --prefix $installed --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null; then
-    cp $pinned/package-lock.json $installed/installed.json
+# install_with_npm NAME PINNED INSTALLED: the packages of PINNED/package-lock.json. INSTALLED/installed.json shows the success.
+install_with_npm() {
+  if ! has_node || cmp -s "$2/package-lock.json" "$3/installed.json"; then return 0; fi
+  say "installing $1"
+  mkdir -p "$3"
+  rm -f "$3/installed.json"
+  cp "$2/package.json" "$2/package-lock.json" "$3/"
+  if npm ci --prefix "$3" --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null; then
+    cp "$2/package-lock.json" "$3/installed.json"
   else
-    say "npm could not install what $pinned/package-lock.json lists"
+    say "npm could not install what $2/package-lock.json lists"
   fi
 }
+
+install_node_clients() {
+  mkdir -p it/target/node
+  cp it/src/test/node/*.mjs it/target/node/
+  install_with_npm 'the Node clients' it/src/test/node it/target/node
+}
+
+# They bring the SDKs of three clouds, and no test of the gate needs them.
+install_node_serializers() { install_with_npm 'the Node serializers' it/src/test/node/serializers it/target/node/serializers; }
 
 install_site_tools() {
   local installed=site/node_modules/installed.json

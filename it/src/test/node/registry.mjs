@@ -5,7 +5,7 @@ import console from 'node:console'
 import { createRequire } from 'node:module'
 import process from 'node:process'
 
-const require = createRequire(import.meta.url)
+const require = createRequire(import.meta.resolve('./serializers/package.json'))
 const { SchemaRegistryClient } = require('./node_modules/@confluentinc/schemaregistry/dist/schemaregistry-client.js')
 const { SchemaRegistry } = require('@kafkajs/confluent-schema-registry')
 

@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import process from 'node:process'
 
-const require = createRequire(import.meta.url)
+const require = createRequire(import.meta.resolve('./serializers/package.json'))
 // Not the package's index, which loads the clients of several clouds.
 const load = (name) => require(`./node_modules/@confluentinc/schemaregistry/dist/${name}.js`)
 const { SchemaRegistryClient } = load('schemaregistry-client')

@@ -162,9 +162,16 @@ class SchemaRegistryIT {
     return Files.readAllLines(out);
   }
 
+  private static void requireNodeSerializers() {
+    Prerequisite.NODE.require();
+    assumeTrue(
+        Files.exists(Path.of("target/node/serializers/installed.json")),
+        "needs the Node serializers, which ./dev test installs");
+  }
+
   @Test
   void the_node_client_and_tidelog_read_each_others_records() throws Exception {
-    Prerequisite.NODE.require();
+    requireNodeSerializers();
     exchange("node", NodeClients.command("schemas.mjs"), List.copyOf(VALUES.keySet()));
   }
 
@@ -183,7 +190,7 @@ class SchemaRegistryIT {
     assumeTrue(
         Files.exists(newPython),
         "needs the Python client from conda-forge, which ./dev test installs with micromamba");
-    Prerequisite.NODE.require();
+    requireNodeSerializers();
     Prerequisite.PYTHON_CLIENTS.require();
     String python = Path.of("src/test/python/registry.py").toAbsolutePath().toString();
     String classPath =
