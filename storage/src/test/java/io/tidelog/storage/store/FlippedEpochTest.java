@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -134,6 +135,26 @@ class FlippedEpochTest {
     try (Replica leader = Replica.open(disk, DATA, SMALL)) {
       LogReplica.of(leader.log).becomeLeader(CURRENT);
       assertThat(RecordBatch.at(Lab.bytesAt(leader.log, 1, 1), 0).leaderEpoch()).isOne();
+    }
+  }
+
+  /** Compaction leaves such gaps. */
+  @Test
+  void the_first_batch_of_a_segment_that_begins_with_a_gap_is_corrected() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    long base;
+    try (Replica follower = follower(disk, Collections.nCopies(5, 3))) {
+      base = follower.log.view().end();
+      follower.log.rollIfNotEmpty();
+      LogReplica.of(follower.log).appendAsFollower(CURRENT, batch(base + 2, 3));
+      LogReplica.of(follower.log).appendAsFollower(CURRENT, batch(base + 3, 3));
+      follower.commitAll(CURRENT);
+    }
+    flip(disk, base, 1);
+    try (Replica leader = Replica.open(disk, DATA, SMALL)) {
+      LogReplica.of(leader.log).becomeLeader(CURRENT);
+      assertThat(RecordBatch.at(Lab.bytesAt(leader.log, base + 2, 1), 0).leaderEpoch())
+          .isEqualTo(3);
     }
   }
 
