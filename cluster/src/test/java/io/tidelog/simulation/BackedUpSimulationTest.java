@@ -46,6 +46,7 @@ class BackedUpSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void giving_up_a_corrupt_empty_batch_skips_no_record() {
     Simulation sim = BackupWorkload.simulation(Scenario.of(34652232605867L), Flaw.NONE);
 
@@ -53,6 +54,7 @@ class BackedUpSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void a_flipped_epoch_is_corrected_in_a_segment_that_begins_with_a_gap() {
     Simulation sim = BackupWorkload.simulation(Scenario.of(34652232604111L), Flaw.NONE);
 

@@ -34,7 +34,7 @@ class KillNineIT {
 
   @TempDir Path directory;
 
-  /** In the gate, {@code CrashLoopIT} and {@code ExactlyOnceIT} kill brokers under load. */
+  /** {@code CrashLoopIT} and {@code ExactlyOnceIT} kill brokers under transactions. */
   @Test
   void every_acknowledged_record_is_there_once_and_in_order_after_repeated_kills()
       throws Exception {

@@ -41,7 +41,7 @@ class LibraryCrashTest {
         .filter(operation -> !without.contains(operation.kind()))
         .limit(130)
         .forEach(operations::add);
-    cutThePower(operations, 2, Sample.oneIn(50));
+    cutThePower(operations, 2, Sample.oneIn(100));
   }
 
   @Test

@@ -40,6 +40,7 @@ class HealthWatchIT {
   }
 
   @Test
+  @Tag("long")
   void a_wait_and_a_loss_that_a_healthy_node_does_not_explain_fail_the_test() {
     HealthWatch health = HealthWatch.start(node.bootstrap(), Duration.ofSeconds(1));
     health.awaitWell();

@@ -23,8 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Workers copy a topic in transactions while broker and workers are killed with SIGKILL, round
- * after round. {@code ./dev soak} runs more rounds. The gate has {@code CrashLoopIT} and {@code
- * KafkaStreamsIT} instead.
+ * after round. {@code ./dev soak} runs more rounds. The gate has {@code CrashLoopIT} instead.
  */
 @Tag("long")
 class ExactlyOnceIT {

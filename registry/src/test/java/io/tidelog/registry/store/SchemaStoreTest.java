@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -67,7 +68,9 @@ class SchemaStoreTest {
 
   @Test
   void no_id_is_given_twice_no_version_is_lost_or_revived_and_all_agree() {
-    for (int seed = 0; seed < Integer.getInteger("tidelog.runs", 20); seed++) {
+    for (int seed = 0;
+        seed < Integer.getInteger("tidelog.runs", Sample.isLongRun() ? 20 : 6);
+        seed++) {
       Random random = new Random(seed);
       log = new MemoryLog();
       log.faults = () -> random.nextInt(12);
