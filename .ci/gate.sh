@@ -4,10 +4,11 @@
 idle_groups=() idle_commands=()
 # Such tests can be without a core for minutes, so only the time limit of a whole module applies.
 untimed=-Djunit.jupiter.execution.timeout.mode=disabled
-# A module's simulated tests share one JVM, where the optimizing compiler saves a fifth of their CPU if it takes only the hottest code.
-simulated_jvm=(-DforkCount=1 "-Dtest.jit=-Xms1g -Xmn600m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
+# For a JVM that computes for minutes: the build, and a module's simulated tests.
+# The optimizing compiler saves a sixth of its CPU if it takes only the hottest code.
+computing_jvm="-Xms1g -Xmn600m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=4 \
   -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=800 -XX:Tier4InvocationThreshold=30000 \
-  -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000")
+  -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000"
 
 # in_idle_time NICENESS COMMAND...: starts work without deadlines, for the time in which other steps leave a core idle.
 in_idle_time() {
@@ -34,7 +35,8 @@ install_gate_tools() { install_tools_for "$(test_files | xargs grep -L '^@Tag("l
 run_gate() {
   in_idle_time 10 .ci/build-last-release
   in_idle_time 5 sh -c './dev gate-tools && ./dev gate-scripts'
-  maven -q -Pbench,conformance,coverage spotless:check "-DspotlessFiles=$(files_to_check quick)" package -DskipTests
+  MAVEN_OPTS="$computing_jvm ${MAVEN_OPTS:-}" \
+    maven -q -Pbench,conformance,coverage spotless:check "-DspotlessFiles=$(files_to_check quick)" package -DskipTests
   await_idle_work
   install_gate_tools # They are installed by now. This sets the PATH, and notes what is missing.
   export TEST_CLASS_ARCHIVE=$root/it/target/class-archive
@@ -43,7 +45,7 @@ run_gate() {
   in_idle_time 10 ./dev lint quick
   in_idle_time 15 sh -c './dev --built gate-checks "$@" && ./dev --built test-rules quick -DforkCount=1 "$@"' sh \
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
-  in_idle_time 19 ./dev --built test tag=simulated "${simulated_jvm[@]}" $untimed -Dtest.fork.timeout.seconds=3600 "$@"
+  in_idle_time 19 ./dev --built test tag=simulated -DforkCount=1 "-Dtest.jit=$computing_jvm" $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   # Kafka's clients and the brokers put each PEM key into a PKCS12 store, which takes 10,000 rounds of hashing by default.
   run_tests_quietly -Pbench -DreuseForks=true -Dkeystore.pkcs12.keyPbeIterationCount=1 -DexcludedGroups=long,check,simulated "$@"
   if conformance/loopback-only true 2>/dev/null; then
