@@ -286,9 +286,16 @@ final class CutLoop implements AutoCloseable {
         && finding.detail().contains("-repartition has deleted");
   }
 
+  /** The row of the groups names the application for a purge too. That is no further finding. */
+  private static boolean repeatsPurge(Finding finding, List<Finding> all) {
+    return finding.detail().startsWith("1 group with a problem: counting (records-deleted);")
+        && all.stream().anyMatch(CutLoop::isPurge);
+  }
+
   private List<Finding> health() {
     try (HealthWatch watch = HealthWatch.start(site.cluster.bootstrap())) {
-      return watch.remaining();
+      List<Finding> all = watch.remaining();
+      return all.stream().filter(finding -> !repeatsPurge(finding, all)).toList();
     }
   }
 
