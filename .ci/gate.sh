@@ -62,8 +62,8 @@ run_gate() {
   rm -rf "$TEST_CLASS_ARCHIVE"
   in_idle_time 0 .ci/create-class-archive "$TEST_CLASS_ARCHIVE"
   in_idle_time 10 ./dev lint quick
-  in_idle_time 15 sh -c './dev --built gate-checks "$@" && ./dev --built test-rules quick -DforkCount=1 "$@"' sh \
-    $untimed -Dtest.fork.timeout.seconds=3600 "$@"
+  in_idle_time 15 sh -c './dev --built gate-checks "$@" && ./dev --built test-rules quick "$@"' sh \
+    -DforkCount=1 $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   in_idle_time 19 ./dev --built test tag=simulated -DforkCount=1 "-Dtest.jit=$computing_jvm" $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   printf '%s\n' "${lanes[@]}" "$(modules_in_no_lane)" | xargs -P 3 -I {} ./dev gate-lane {} "$@" || exit 1
   run_timed_tests $modules_with_jars "$@"
