@@ -3,19 +3,26 @@ package io.tidelog.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.CostBounds;
+import io.tidelog.testkit.Sample;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Executes the table of idle partitions in {@code testkit/src/test/resources/costs.md}. */
 class IdlePartitionsCostTest {
   private static final ClassLoader LOADER = new ReadCountingLoader();
 
+  /** Any walk already shows with the smaller number. */
+  static IntStream partitionCounts() {
+    return Sample.isLongRun() ? IntStream.of(100, 1000) : IntStream.of(100);
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {100, 1000})
+  @MethodSource("partitionCounts")
   void no_operation_visits_more_partitions_than_its_row_allows(int partitions) throws Exception {
     Map<String, List<String>> table = CostBounds.rows("Idle partitions");
 
