@@ -124,7 +124,7 @@
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-server</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-server-plain</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-keycloak-authorizer</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
-            <artifactItem><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>10.11.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>11.0</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>com.jayway.jsonpath</groupId><artifactId>json-path</artifactId><version>3.0.0</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>net.minidev</groupId><artifactId>json-smart</artifactId><version>2.6.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>net.minidev</groupId><artifactId>accessors-smart</artifactId><version>2.6.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>

@@ -16,7 +16,7 @@
       <dependencies>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-clients</artifactId><version>2.3.1</version></dependency>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-base</artifactId><version>2.3.0</version></dependency>
-        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka</artifactId><version>5.0.0-2.2</version></dependency>
+        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka</artifactId><version>5.1.0-2.3</version></dependency>
       </dependencies>
     </profile>
     <profile>
