@@ -50,6 +50,7 @@ final class Verification implements Runnable {
           FindingKind.TORN_TAIL,
           FindingKind.LEFTOVER,
           FindingKind.EPOCHS_STALE,
+          FindingKind.SNAPSHOT_TORN,
           FindingKind.SNAPSHOT_AHEAD);
 
   private static final Logger LOG = LoggerFactory.getLogger(Verification.class);

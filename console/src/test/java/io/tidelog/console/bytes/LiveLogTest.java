@@ -25,6 +25,7 @@ import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -217,6 +218,14 @@ class LiveLogTest {
     JsonNode findings = Logs.verify(console, "rotten").get("findings");
     assertThat(column(findings, "code")).containsExactly("batch-damaged", "batch-damaged");
     assertThat(column(findings, "position")).containsExactly("" + position, "" + last);
+  }
+
+  @Test
+  void verify_finds_nothing_in_a_snapshot_that_is_being_written() throws Exception {
+    PartitionLog log = Logs.filled(console, "rolling", 1);
+    Files.createFile(log.directory().resolve("%020d.snapshot".formatted(log.view().end())));
+
+    assertThat(Logs.verify(console, "rolling").get("findings")).isEmpty();
   }
 
   @ParameterizedTest
