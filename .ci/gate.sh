@@ -31,25 +31,6 @@ stop_idle_work() { [ ${#idle_groups[@]} -eq 0 ] || kill -- "${idle_groups[@]/#/-
 
 install_gate_tools() { install_tools_for "$(test_files | xargs grep -L '^@Tag("long")')"; }
 
-# Three lanes of about equal length run at once: these two, and one with the other modules.
-# A module then needs only one JVM, and each further JVM would load and compile the same classes again.
-lanes=('storage,broker' 'cluster,console')
-# The tests of these modules run jars or many processes, so they follow the lanes.
-modules_with_jars=embedded,junit,it,bench
-
-modules_in_no_lane() {
-  modules_of "$(test_files | grep -vE "^($(tr ', ' '||' <<<"${lanes[*]} $modules_with_jars coverage"))/")"
-}
-
-# run_timed_tests MODULES -Dkey=value...: the tests of the gate that have deadlines.
-run_timed_tests() {
-  local modules=${1//,/|}
-  reports="/($modules)/target/(surefire|failsafe)-reports"
-  # Kafka's clients and the brokers put each PEM key into a PKCS12 store, which takes 10,000 rounds of hashing by default.
-  run_tests_quietly -Pbench -pl "$1" -am -Dtest="$(classes_in "$(test_files '' '*Test' | grep -E "^($modules)/")")" \
-    -DreuseForks=true -Dkeystore.pkcs12.keyPbeIterationCount=1 -DexcludedGroups=long,check,simulated "${@:2}"
-}
-
 # run_gate -Dkey=value...: after the build, only the tests with deadlines run at the normal priority.
 run_gate() {
   in_idle_time 10 .ci/build-last-release
@@ -65,8 +46,8 @@ run_gate() {
   in_idle_time 15 sh -c './dev --built gate-checks "$@" && ./dev --built test-rules quick "$@"' sh \
     -DforkCount=1 $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   in_idle_time 19 ./dev --built test tag=simulated -DforkCount=1 "-Dtest.jit=$computing_jvm" $untimed -Dtest.fork.timeout.seconds=3600 "$@"
-  printf '%s\n' "${lanes[@]}" "$(modules_in_no_lane)" | xargs -P 3 -I {} ./dev gate-lane {} "$@" || exit 1
-  run_timed_tests $modules_with_jars "$@"
+  # Kafka's clients and the brokers put each PEM key into a PKCS12 store, which takes 10,000 rounds of hashing by default.
+  run_tests_quietly -Pbench -DreuseForks=true -Dkeystore.pkcs12.keyPbeIterationCount=1 -DexcludedGroups=long,check,simulated "$@"
   if conformance/loopback-only true 2>/dev/null; then
     conformance/run --built sample
   else
