@@ -96,10 +96,15 @@ final class NumberLoad implements AutoCloseable {
             () -> followed.size(partition));
       }
     }
+    // Before its first output Streams is starting, which takes long on busy cores and is no fault
+    // of a node.
     health.watch(
         "Kafka Streams",
         CountingLoad.TOPICS,
-        () -> isFollowing && followed.size(CountingLoad.OUTPUT) < counted.acknowledged * PARTITIONS,
+        () ->
+            isFollowing
+                && followed.size(CountingLoad.OUTPUT) > 0
+                && followed.size(CountingLoad.OUTPUT) < counted.acknowledged * PARTITIONS,
         () -> followed.size(CountingLoad.OUTPUT));
     Future<?> unused = start("The consumer", this::follow);
   }
